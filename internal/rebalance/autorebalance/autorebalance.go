@@ -17,73 +17,78 @@ import (
 // Decide returns the next action on the cluster's automatic KafkaRebalances. Call it once for each observation of
 // Kafka.
 func Decide(in Input) Decision {
-	m := &machine{in: in, Decision: Decision{Memory: in.Memory}, state: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in)}
-	m.next, m.Memory.waiting = m.scaling.Next(in.Observed, in.Memory.waiting)
-	removal := m.rebalanceFor(apiv1.ModeRemoveBrokers)
-	addition := m.rebalanceFor(apiv1.ModeAddBrokers)
-	balance := m.rebalanceFor(apiv1.ModeImbalance)
+	d := &decider{
+		in: in, Decision: Decision{Memory: in.Memory},
+		statusState: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in),
+	}
+	d.nextStep, d.Memory.waitStarts = d.scaling.Next(in.Observed, in.Memory.waitStarts)
+	removeRebalance := d.rebalanceFor(apiv1.ModeRemoveBrokers)
+	addRebalance := d.rebalanceFor(apiv1.ModeAddBrokers)
+	imbalanceRebalance := d.rebalanceFor(apiv1.ModeImbalance)
 	switch {
-	case !in.ScaleDown.Observed:
+	case !in.ScaleDown.Observed: // do nothing while the partitions cannot be read from Kafka
 	case in.NoRebalancer:
-		m.handleMissingController(removal, addition, balance)
+		d.handleMissingController(removeRebalance, addRebalance, imbalanceRebalance)
 	default:
-		m.continueOrStart(removal, addition, balance)
-		if m.Warning.Reason == "" {
-			m.warnOfFailure()
+		d.continueOrStart(removeRebalance, addRebalance, imbalanceRebalance)
+		if d.Warning.Reason == "" {
+			d.warnAboutFailure()
 		}
 	}
-	m.RemovalWaits = m.whyRemovalWaits(removal, addition, balance)
-	m.Status = m.status()
-	return m.Decision
+	d.RemovalWaits = d.whyRemovalWaits(removeRebalance, addRebalance, imbalanceRebalance)
+	d.Status = d.buildStatus()
+	return d.Decision
 }
 
-// machine has the input and the intermediate results of one call of Decide.
-type machine struct {
+// decider holds the input of one call of Decide, and the Decision that its methods fill in.
+type decider struct {
 	in Input
 	Decision
-	// state and scaling are written to status.autoRebalance. next is the operation that the scaling needs next.
-	state   string
+	// statusState is the new status.autoRebalance.state of the Kafka.
+	statusState string
+	// scaling lists the brokers to empty and to fill.
 	scaling Scaling
-	next    Step
+	// nextStep says which of those brokers to empty or fill first. Its Mode is empty if there are none.
+	nextStep Step
 }
 
 // continueOrStart continues an existing KafkaRebalance, or starts the next one if none exists. Only one KafkaRebalance
 // moves replicas at a time.
-func (m *machine) continueOrStart(removal, addition, balance *apiv1.KafkaRebalance) {
-	for _, r := range []*apiv1.KafkaRebalance{removal, addition, balance} {
+func (d *decider) continueOrStart(removeRebalance, addRebalance, imbalanceRebalance *apiv1.KafkaRebalance) {
+	for _, r := range []*apiv1.KafkaRebalance{removeRebalance, addRebalance, imbalanceRebalance} {
 		if r != nil && r.DeletionTimestamp != nil {
-			m.awaitDeletion(r)
+			d.awaitDeletion(r)
 			return
 		}
 	}
 	switch {
-	case balance != nil:
-		m.continueBalancing(balance)
-	case removal != nil && addition != nil && !stoppedByUser(addition):
-		m.delete(addition, Stopped, "brokers must be removed first")
-		m.state = apiv1.AutoRebalanceOnScaleDown
-	case removal != nil:
-		m.continueScaling(removal, apiv1.ModeRemoveBrokers)
-	case addition != nil:
-		m.continueScaling(addition, apiv1.ModeAddBrokers)
+	case imbalanceRebalance != nil:
+		d.continueBalancing(imbalanceRebalance)
+	case removeRebalance != nil && addRebalance != nil && !isStoppedByUser(addRebalance):
+		d.deleteRebalance(addRebalance, Stopped, "brokers must be removed first")
+		d.statusState = apiv1.AutoRebalanceOnScaleDown
+	case removeRebalance != nil:
+		d.continueScaling(removeRebalance, apiv1.ModeRemoveBrokers)
+	case addRebalance != nil:
+		d.continueScaling(addRebalance, apiv1.ModeAddBrokers)
 	default:
-		m.startNext()
+		d.startNext()
 	}
 }
 
 // startNext creates the next KafkaRebalance if one is needed and the cluster is ready for it.
-func (m *machine) startNext() {
-	m.state = apiv1.AutoRebalanceIdle
+func (d *decider) startNext() {
+	d.statusState = apiv1.AutoRebalanceIdle
 	switch {
-	case m.next.Mode == "":
-		m.Memory.resetFailures()
-		if m.balanceDue() && m.isDiskUsageUneven() {
-			m.balanceInWindow()
+	case d.nextStep.Mode == "":
+		d.Memory.resetFailures()
+		if d.isBalanceCheckDue() && d.isDiskUsageUneven() {
+			d.balanceInMaintenanceWindow()
 		}
-	case m.next.Waits != "":
-		m.reportWait()
-	case m.checkBackoff():
-		m.create(m.next.Operation)
+	case d.nextStep.Waits != "":
+		d.reportWait()
+	case d.checkBackoffOver():
+		d.createRebalance(d.nextStep.Operation)
 	}
 }
 
@@ -94,9 +99,9 @@ type Input struct {
 	Rebalances []*apiv1.KafkaRebalance
 	// ScaleDown is the decision about the brokers that are being removed.
 	ScaleDown scaledown.Decision
-	// Staying are the brokers that are not being removed. Gained are the new brokers among them.
+	// Staying are the brokers that are not being removed. Gained are the staying brokers that were just added.
 	Staying, Gained []int32
-	// Blocked are new brokers that do not start until a user acts.
+	// Blocked are new brokers whose pods are not created until a user fixes a problem.
 	Blocked []int32
 	// Observed is the state of Kafka on which ScaleDown is based.
 	Observed observed.Cluster
@@ -106,26 +111,26 @@ type Input struct {
 	Memory Attempts
 }
 
-// Decision is what to do about the replicas.
+// Decision is the result of Decide: the change to make to a KafkaRebalance, and what to report on the Kafka.
 type Decision struct {
 	// Status is the new status.autoRebalance of the Kafka.
 	Status *apiv1.AutoRebalanceStatus
-	// Action is the one thing to do.
+	// Action is the change to make to a KafkaRebalance. A decision makes at most one change.
 	Action Action
 	// Moving is the message of the Kafka's Rebalancing condition, and MovingFor is its reason. The message names the brokers
 	// that are being emptied or filled, and the progress. Both are empty if no rebalance is in progress.
 	Moving, MovingFor string
-	// Warning is why replicas are not moved though they should be.
+	// Warning says why replicas that need to move are not moving. It is the zero value if nothing is wrong.
 	Warning Warning
 	// RemovalWaits says why brokers must not be removed yet although they are empty.
 	RemovalWaits string
-	// Memory is for the next decision.
+	// Memory must be passed to the next call of Decide as Input.Memory.
 	Memory Attempts
 	// RequeueAfter is when to decide again, or zero if this decision waits for nothing.
 	RequeueAfter time.Duration
 }
 
-// Warning has the reason of a condition and its message.
+// Warning is the reason and the message of a Warning condition of the Kafka.
 type Warning struct{ Reason, Message string }
 
 // Reasons of warnings.
@@ -162,17 +167,17 @@ const (
 
 // Action is a change to a KafkaRebalance.
 type Action struct {
-	// Verb is empty where there is nothing to do.
+	// Verb is empty if there is nothing to do.
 	Verb Verb
 	// Rebalance is the desired KafkaRebalance or, for Delete, the existing one.
 	Rebalance *apiv1.KafkaRebalance
-	// Event and Note report the action; they may be empty.
+	// Event and Note are the reason and the message of the Kubernetes Event for the action. They may be empty.
 	Event Event
 	Note  string
 }
 
-// Attempts are the failures and waits that one decision passes to the next. They are kept only in memory, so a failed
-// operation is retried at once after a restart.
+// Attempts is the state that one call of Decide passes to the next: recent failures, and the start times of waits. It is kept
+// only in memory, so a failed operation is retried at once after a restart.
 type Attempts struct {
 	// failures counts the consecutive failures of failedOperation. failureMessage explains the latest failure.
 	failures        int
@@ -180,7 +185,8 @@ type Attempts struct {
 	failureMessage  string
 	// retryAt is when the next attempt is due. retriedAt is when that attempt started, or zero if it has not.
 	retryAt, retriedAt time.Time
-	waiting            Waiting
+	// waitStarts is the state that Scaling.Next keeps between calls.
+	waitStarts Waiting
 	// removalDelayedSince is when the removal of brokers began to wait for a rebalance to stop.
 	removalDelayedSince time.Time
 }

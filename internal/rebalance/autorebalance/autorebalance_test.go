@@ -185,7 +185,7 @@ func TestCreatedRebalanceTakesItsSettingsFromTheTemplate(t *testing.T) {
 
 // A rebalance that fails is tried again after pauses that grow; for other brokers at
 // once.
-func TestFailedRebalanceIsRetriedAfterGrowingPauses(t *testing.T) {
+func TestFailedRebalanceIsRetriedWithExponentialBackoff(t *testing.T) {
 	t.Parallel()
 	at, memory := start, autorebalance.Attempts{}
 	look := func(changes ...change) autorebalance.Decision {
@@ -215,7 +215,7 @@ func TestFailedRebalanceIsRetriedAfterGrowingPauses(t *testing.T) {
 
 // Replicas that came to brokers after the plan was made are moved, too. The first observation
 // after the end may be older than it.
-func TestFinishedRemoveBrokersRebalanceIsRefreshedIfALeavingBrokerStillHasReplicas(t *testing.T) {
+func TestFinishedRebalanceIsPlannedAgainIfALeavingBrokerStillHasReplicas(t *testing.T) {
 	t.Parallel()
 	in := input(was(down), going(3, 4), rebalance(removal, "Ready", []int64{3, 4}))
 	d := autorebalance.Decide(in)
@@ -229,7 +229,7 @@ func TestFinishedRemoveBrokersRebalanceIsRefreshedIfALeavingBrokerStillHasReplic
 }
 
 // Brokers that do not start keep others from their share for a quarter of an hour.
-func TestBrokersThatDoNotStartDelayFillingOnlyForALimitedTime(t *testing.T) {
+func TestNewBrokerThatNeverStartsDelaysTheAddBrokersRebalanceOnlyUntilATimeout(t *testing.T) {
 	t.Parallel()
 	in := input(queued(3, 4), fenced(4))
 	d := autorebalance.Decide(in)

@@ -28,11 +28,11 @@ func brokerIDs(ids []int64) []int32 {
 	return brokerids.Union(out)
 }
 
-// JoinIDs writes broker IDs with commas between them.
+// JoinIDs formats broker IDs as a comma-separated list, such as "3,4", for an annotation or a command line.
 func JoinIDs(ids []int32) string { return words.Join(ids, ",") }
 
-// maxIDs is the length of the longest list that ParseIDs accepts.
-const maxIDs = 5000
+// maxParsedIDs is the largest number of IDs that ParseIDs accepts.
+const maxParsedIDs = 5000
 
 // ParseIDs reads a list that JoinIDs wrote. It returns nil if the list is invalid, which can happen if a user edited
 // it.
@@ -40,7 +40,7 @@ func ParseIDs(text string) []int32 {
 	var ids []int32
 	for word := range strings.SplitSeq(text, ",") {
 		id, err := strconv.ParseInt(word, 10, 32)
-		if err != nil || id < 0 || len(ids) == maxIDs {
+		if err != nil || id < 0 || len(ids) == maxParsedIDs {
 			return nil
 		}
 		ids = append(ids, int32(id))
@@ -48,7 +48,7 @@ func ParseIDs(text string) []int32 {
 	return ids
 }
 
-func int64s(ids []int32) []int64 {
+func toInt64s(ids []int32) []int64 {
 	var out []int64
 	for _, id := range ids {
 		out = append(out, int64(id))

@@ -12,55 +12,62 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// This file creates, refreshes and deletes the KafkaRebalances that Sluice makes for a scaling or for uneven disks, and
+// retries failed ones with a backoff. The methods of decider do not call Kubernetes. They only fill in the Decision that
+// Decide returns.
+
 // Name returns the name of a cluster's automatic KafkaRebalance for a mode. Strimzi uses the same names.
 func Name(cluster, mode string) string { return cluster + "-auto-rebalancing-" + mode }
 
-func (m *machine) create(op Operation) {
+func (d *decider) createRebalance(op Operation) {
 	r := &apiv1.KafkaRebalance{ObjectMeta: metav1.ObjectMeta{
-		Namespace: m.in.Kafka.Namespace, Name: Name(m.in.Kafka.Name, op.Mode),
-		Labels:      map[string]string{apiv1.LabelCluster: m.in.Kafka.Name},
+		Namespace: d.in.Kafka.Namespace, Name: Name(d.in.Kafka.Name, op.Mode),
+		Labels:      map[string]string{apiv1.LabelCluster: d.in.Kafka.Name},
 		Annotations: map[string]string{apiv1.AnnotationRebalanceAutoApproval: "true"},
 		Finalizers:  []string{apiv1.FinalizerAutoRebalance},
 		OwnerReferences: []metav1.OwnerReference{{
-			APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: m.in.Kafka.Name, UID: m.in.Kafka.UID, Controller: ptr.To(true),
+			APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka,
+			Name: d.in.Kafka.Name, UID: d.in.Kafka.UID, Controller: ptr.To(true),
 		}},
 	}}
-	if m.applyTemplate(r, op.Mode, op.Brokers) {
-		m.setPlanAction(Create, r, op, "has been created")
+	if d.applyTemplate(r, op.Mode, op.Brokers) {
+		d.setCreateOrRefreshAction(Create, r, op, "has been created")
 	}
 }
 
-func (m *machine) refresh(r *apiv1.KafkaRebalance, op Operation) {
-	changed := r.DeepCopy()
-	changed.Annotations[apiv1.AnnotationRebalance] = apiv1.RebalanceRefresh
-	m.setPlanAction(Refresh, changed, op, "is planned again")
+func (d *decider) refreshRebalance(r *apiv1.KafkaRebalance, op Operation) {
+	refreshed := r.DeepCopy()
+	refreshed.Annotations[apiv1.AnnotationRebalance] = apiv1.RebalanceRefresh
+	d.setCreateOrRefreshAction(Refresh, refreshed, op, "is planned again")
 }
 
-// setPlanAction sets the action that creates or refreshes a KafkaRebalance for an operation. done is the part of the Event's
-// message that says what happened, such as "has been created".
-func (m *machine) setPlanAction(action Verb, r *apiv1.KafkaRebalance, op Operation, done string) {
+// setCreateOrRefreshAction sets the action that creates or refreshes a KafkaRebalance for an operation. whatHappened is a
+// phrase for the message of the Kubernetes Event, such as "has been created".
+func (d *decider) setCreateOrRefreshAction(action Verb, r *apiv1.KafkaRebalance, op Operation, whatHappened string) {
 	r.Spec.Mode = specMode(op.Mode)
-	r.Spec.Brokers = int64s(op.Brokers)
+	r.Spec.Brokers = toInt64s(op.Brokers)
 	if op.Mode == apiv1.ModeRemoveBrokers {
 		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.Among)
 	}
-	m.Action = Action{Verb: action, Rebalance: r, Event: Started, Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, done, verb(op.Mode), describeBrokers(op.Brokers))}
-	m.state = stateDuring(op.Mode)
-	m.Memory.retriedAt = m.in.Observed.At
-	m.reportProgress(r)
+	d.Action = Action{Verb: action, Rebalance: r, Event: Started,
+		Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, whatHappened, modeVerb(op.Mode), describeBrokers(op.Brokers))}
+	d.statusState = statusStateForMode(op.Mode)
+	d.Memory.retriedAt = d.in.Observed.At
+	d.reportProgress(r)
 }
 
-// delete sets the action that deletes a KafkaRebalance. If event is empty, the deletion is not reported.
-func (m *machine) delete(r *apiv1.KafkaRebalance, event Event, why string) {
-	m.state = apiv1.AutoRebalanceIdle
-	m.Action = Action{Verb: Delete, Rebalance: r, Event: event}
+// deleteRebalance sets the action that deletes a KafkaRebalance. If event is empty, the deletion is not reported.
+func (d *decider) deleteRebalance(r *apiv1.KafkaRebalance, event Event, why string) {
+	d.statusState = apiv1.AutoRebalanceIdle
+	d.Action = Action{Verb: Delete, Rebalance: r, Event: event}
 	switch event {
 	case Finished:
-		m.Action.Note = fmt.Sprintf("KafkaRebalance %s has %s %s", r.Name, pastTense(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)))
+		d.Action.Note = fmt.Sprintf("KafkaRebalance %s has %s %s",
+			r.Name, modeVerbPastTense(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)))
 	case Stopped:
-		m.Action.Note = fmt.Sprintf("KafkaRebalance %s is stopped and deleted: %s", r.Name, why)
+		d.Action.Note = fmt.Sprintf("KafkaRebalance %s is stopped and deleted: %s", r.Name, why)
 	case Failed:
-		m.Action.Note = why
+		d.Action.Note = why
 	}
 }
 
@@ -68,24 +75,24 @@ func (m *machine) delete(r *apiv1.KafkaRebalance, event Event, why string) {
 var activeStates = []apiv1.RebalanceState{apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceRebalancing}
 
 // rebalanceFor returns the cluster's automatic KafkaRebalance for a mode, or nil if there is none.
-func (m *machine) rebalanceFor(mode string) *apiv1.KafkaRebalance {
-	return m.rebalanceNamed(Name(m.in.Kafka.Name, mode))
+func (d *decider) rebalanceFor(mode string) *apiv1.KafkaRebalance {
+	return d.rebalanceNamed(Name(d.in.Kafka.Name, mode))
 }
 
-func (m *machine) rebalanceNamed(name string) *apiv1.KafkaRebalance {
-	i := slices.IndexFunc(m.in.Rebalances, func(r *apiv1.KafkaRebalance) bool { return r.Name == name })
+func (d *decider) rebalanceNamed(name string) *apiv1.KafkaRebalance {
+	i := slices.IndexFunc(d.in.Rebalances, func(r *apiv1.KafkaRebalance) bool { return r.Name == name })
 	if i < 0 {
 		return nil
 	}
-	return m.in.Rebalances[i]
+	return d.in.Rebalances[i]
 }
 
-func (m *machine) isOfCluster(r *apiv1.KafkaRebalance) bool {
-	return r.Labels[apiv1.LabelCluster] == m.in.Kafka.Name && !r.IsTemplate()
+func (d *decider) belongsToCluster(r *apiv1.KafkaRebalance) bool {
+	return r.Labels[apiv1.LabelCluster] == d.in.Kafka.Name && !r.IsTemplate()
 }
 
-// hasUnprocessedChange reports whether the rebalance controller has yet to process an annotation or a change of the
-// spec.
+// hasUnprocessedChange reports whether the rebalance controller has yet to process the annotation strimzi.io/rebalance or a
+// change of the spec.
 func hasUnprocessedChange(r *apiv1.KafkaRebalance) bool {
 	return r.Annotations[apiv1.AnnotationRebalance] != "" || r.Status.ObservedGeneration < r.Generation
 }
@@ -100,11 +107,11 @@ func stateOf(r *apiv1.KafkaRebalance) apiv1.RebalanceState {
 
 // whyUnusable says why a KafkaRebalance cannot be used, for example because somebody else edited or created it. It
 // returns an empty string if the KafkaRebalance can be used.
-func (m *machine) whyUnusable(r *apiv1.KafkaRebalance, mode string) string {
+func (d *decider) whyUnusable(r *apiv1.KafkaRebalance, mode string) string {
 	switch {
-	case !Enabled(m.in.Kafka, mode):
+	case !Enabled(d.in.Kafka, mode):
 		return "auto-rebalancing is disabled"
-	case r.Spec.Mode != specMode(mode), !m.isOfCluster(r), r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true":
+	case r.Spec.Mode != specMode(mode), !d.belongsToCluster(r), r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true":
 		return "it was changed and no longer matches what Sluice created"
 	}
 	return ""
@@ -118,18 +125,19 @@ func specMode(mode string) string {
 	return mode
 }
 
-// applyTemplate copies the template that the Kafka names for a mode, if any, into r. It returns false if the named
-// template does not exist.
-func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []int32) bool {
-	name := TemplateOf(m.in.Kafka, mode)
+// applyTemplate copies the settings of a template into r. A template is a KafkaRebalance that spec.cruiseControl.autoRebalance
+// of the Kafka names for a mode. If the named template does not exist, applyTemplate sets a warning and returns false.
+func (d *decider) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []int32) bool {
+	name := TemplateOf(d.in.Kafka, mode)
 	if name == "" {
 		return true
 	}
-	template := m.rebalanceNamed(name)
+	template := d.rebalanceNamed(name)
 	if template == nil || !template.IsTemplate() {
-		m.Warning = Warning{ReasonTemplateMissing, fmt.Sprintf("cannot %s %s: there is no KafkaRebalance %s with the annotation %s: \"true\", "+
-			"which spec.cruiseControl.autoRebalance names as the template; create it, or remove the template's name",
-			verb(specMode(mode)), describeBrokers(brokers), name, apiv1.AnnotationRebalanceTemplate)}
+		d.Warning = Warning{ReasonTemplateMissing,
+			fmt.Sprintf("cannot %s %s: there is no KafkaRebalance %s with the annotation %s: \"true\", "+
+				"which spec.cruiseControl.autoRebalance names as the template; create it, or remove the template's name",
+				modeVerb(specMode(mode)), describeBrokers(brokers), name, apiv1.AnnotationRebalanceTemplate)}
 		return false
 	}
 	r.Spec = *template.Spec.DeepCopy()
@@ -153,35 +161,37 @@ func TemplateOf(k *apiv1.Kafka, mode string) string {
 
 // handleStoppedByUser warns that a user stopped a rebalance, and says how to continue it. A stopped add-brokers
 // rebalance does not keep a remove-brokers rebalance from starting.
-func (m *machine) handleStoppedByUser(r *apiv1.KafkaRebalance) {
-	if r.Spec.Mode == apiv1.ModeAddBrokers && m.next.Mode == apiv1.ModeRemoveBrokers {
-		m.startNext()
+func (d *decider) handleStoppedByUser(r *apiv1.KafkaRebalance) {
+	if r.Spec.Mode == apiv1.ModeAddBrokers && d.nextStep.Mode == apiv1.ModeRemoveBrokers {
+		d.startNext()
 		return
 	}
-	m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s, which should %s %s, was stopped or paused: "+
+	d.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s, which should %s %s, was stopped or paused: "+
 		"to continue, annotate it with %s=%s, or delete it",
-		r.Name, verb(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)), apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)}
+		r.Name, modeVerb(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)), apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)}
 }
 
-// stoppedByUser reports whether a user stopped or paused a KafkaRebalance. Sluice stops its own KafkaRebalances by
+// isStoppedByUser reports whether a user stopped or paused a KafkaRebalance. Sluice stops its own KafkaRebalances by
 // deleting them, so every other stop comes from a user.
-func stoppedByUser(r *apiv1.KafkaRebalance) bool {
+func isStoppedByUser(r *apiv1.KafkaRebalance) bool {
 	action := r.Annotations[apiv1.AnnotationRebalance]
 	stopped := r.State() == apiv1.RebalanceStopped && action != apiv1.RebalanceRefresh
 	return stopped || action == apiv1.RebalanceStop || apiv1.Paused(r)
 }
 
-// awaitDeletion removes the finalizer of a rebalance that is being deleted. Nothing else
-// begins before it is gone, because its moves must stop first.
-func (m *machine) awaitDeletion(r *apiv1.KafkaRebalance) {
-	if m.next.Mode == apiv1.ModeRemoveBrokers {
-		m.MovingFor = reasonRemoving
-		m.Moving = fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", describeBrokers(m.next.Brokers), r.Name)
+// awaitDeletion handles a KafkaRebalance that is being deleted: it removes the auto-rebalance finalizer, and warns if the
+// deletion takes too long. No other rebalance starts until this KafkaRebalance is gone, because its reassignments must stop
+// first.
+func (d *decider) awaitDeletion(r *apiv1.KafkaRebalance) {
+	if d.nextStep.Mode == apiv1.ModeRemoveBrokers {
+		d.MovingFor = reasonRemoving
+		d.Moving = fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", describeBrokers(d.nextStep.Brokers), r.Name)
 	}
 	if slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance) {
-		m.Action = Action{Verb: Delete, Rebalance: r}
-	} else if m.in.Observed.At.Sub(r.DeletionTimestamp.Time) > rebalanceStopTimeout {
-		m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s is being deleted and has not stopped yet: its finalizers are %v", r.Name, r.Finalizers)}
+		d.Action = Action{Verb: Delete, Rebalance: r}
+	} else if d.in.Observed.At.Sub(r.DeletionTimestamp.Time) > rebalanceStopTimeout {
+		d.Warning = Warning{ReasonStopped,
+			fmt.Sprintf("KafkaRebalance %s is being deleted and has not stopped yet: its finalizers are %v", r.Name, r.Finalizers)}
 	}
 }
 
@@ -195,78 +205,81 @@ const (
 	failureWarningPeriod = 2 * time.Minute
 )
 
-// Pause returns the backoff after the given number of consecutive failures.
+// Pause returns the backoff after the given number of consecutive failures: 5s, 10s, 20s and so on, up to maxBackoff.
 func Pause(failures int) time.Duration {
 	return min(initialBackoff<<min(max(failures-1, 0), 10), maxBackoff)
 }
 
-// fail deletes a failed KafkaRebalance, so that a new one is created after a backoff. If its brokers need no more
-// moves, no failure is reported; package scaledown decides whether empty brokers can be removed.
-func (m *machine) fail(r *apiv1.KafkaRebalance, running Operation) {
-	if !m.hasBrokersLeft(running.Mode) {
-		m.delete(r, "", "")
+// handleFailedRebalance deletes a failed KafkaRebalance, so that a new one is created after a backoff. The failure is not
+// reported if no broker is left to empty or fill. Whether the empty brokers can then be removed is decided by package
+// scaledown.
+func (d *decider) handleFailedRebalance(r *apiv1.KafkaRebalance, running Operation) {
+	if !d.hasBrokersLeft(running.Mode) {
+		d.deleteRebalance(r, "", "")
 		return
 	}
-	m.recordFailure(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s",
-		r.Name, verb(running.Mode), describeBrokers(running.Brokers), cmp.Or(stateMessage(r), "no reason given")))
-	m.warnOfFailure()
-	m.delete(r, Failed, m.Warning.Message)
+	d.recordFailure(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s",
+		r.Name, modeVerb(running.Mode), describeBrokers(running.Brokers), cmp.Or(stateMessage(r), "no reason given")))
+	d.warnAboutFailure()
+	d.deleteRebalance(r, Failed, d.Warning.Message)
 }
 
-// scheduleRetry handles leaving brokers that have replicas although their KafkaRebalance is Ready. It starts a backoff
-// unless one is running, and reports whether the backoff is over.
-func (m *machine) scheduleRetry(r *apiv1.KafkaRebalance) bool {
-	if !m.lastAttemptFailed() || !m.Memory.retriedAt.IsZero() {
-		failure := ""
-		if m.lastAttemptFailed() {
-			failure = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while",
-				r.Name, describeBrokers(m.next.Brokers))
+// scheduleRetry is called when a remove-brokers KafkaRebalance is Ready, but the leaving brokers have replicas again. It
+// starts a backoff unless one is running, and reports whether the backoff is over. The first time, there is no warning,
+// because Kafka's metadata may only be lagging.
+func (d *decider) scheduleRetry(r *apiv1.KafkaRebalance) bool {
+	if !d.hasNextStepFailedBefore() || !d.Memory.retriedAt.IsZero() {
+		message := ""
+		if d.hasNextStepFailedBefore() {
+			message = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while",
+				r.Name, describeBrokers(d.nextStep.Brokers))
 		}
-		m.recordFailure(failure)
+		d.recordFailure(message)
 	}
-	return m.checkBackoff()
+	return d.checkBackoffOver()
 }
 
-// lastAttemptFailed reports whether the recorded failures are for the operation that is needed next, with the same mode and
+// hasNextStepFailedBefore reports whether the operation that is needed next has already failed, with the same mode and
 // brokers.
-func (m *machine) lastAttemptFailed() bool {
-	return m.Memory.failures > 0 && m.Memory.failedOperation.Mode == m.next.Mode && slices.Equal(m.Memory.failedOperation.Brokers, m.next.Brokers)
+func (d *decider) hasNextStepFailedBefore() bool {
+	return d.Memory.failures > 0 && d.Memory.failedOperation.Mode == d.nextStep.Mode &&
+		slices.Equal(d.Memory.failedOperation.Brokers, d.nextStep.Brokers)
 }
 
-// checkBackoff reports whether the next attempt may start. If not, it sets RequeueAfter to the rest of the backoff.
-func (m *machine) checkBackoff() bool {
-	wait := m.Memory.retryAt.Sub(m.in.Observed.At)
-	if wait <= 0 || !m.lastAttemptFailed() {
+// checkBackoffOver reports whether the next attempt may start. If not, it sets RequeueAfter to the rest of the backoff.
+func (d *decider) checkBackoffOver() bool {
+	wait := d.Memory.retryAt.Sub(d.in.Observed.At)
+	if wait <= 0 || !d.hasNextStepFailedBefore() {
 		return true
 	}
-	m.RequeueAfter = wait
+	d.RequeueAfter = wait
 	return false
 }
 
-// recordFailure counts a failure of the operation in m.next, and starts the backoff. If the message failure is empty, no
-// warning is shown.
-func (m *machine) recordFailure(failure string) {
-	if !m.lastAttemptFailed() {
-		m.Memory.failures = 0
+// recordFailure counts a failure of the operation in d.nextStep, and starts the backoff. If message is empty, no warning is
+// shown.
+func (d *decider) recordFailure(message string) {
+	if !d.hasNextStepFailedBefore() {
+		d.Memory.failures = 0
 	}
-	a := &m.Memory
-	a.failures++
-	a.failedOperation = m.next.Operation
-	a.failureMessage = failure
-	a.retryAt = m.in.Observed.At.Add(Pause(a.failures))
-	a.retriedAt = time.Time{}
+	attempts := &d.Memory
+	attempts.failures++
+	attempts.failedOperation = d.nextStep.Operation
+	attempts.failureMessage = message
+	attempts.retryAt = d.in.Observed.At.Add(Pause(attempts.failures))
+	attempts.retriedAt = time.Time{}
 }
 
-// warnOfFailure reports why the last attempt failed. The next attempt may fail within seconds for the same reason, so
+// warnAboutFailure reports why the last attempt failed. The next attempt may fail within seconds for the same reason, so
 // the warning stays for failureWarningPeriod after that attempt has started.
-func (m *machine) warnOfFailure() {
-	a := &m.Memory
+func (d *decider) warnAboutFailure() {
+	attempts := &d.Memory
 	switch {
-	case !m.lastAttemptFailed() || a.failureMessage == "":
-	case a.retriedAt.IsZero():
-		m.Warning = Warning{ReasonFailed, a.failureMessage + "; trying again at " + a.retryAt.UTC().Format(time.RFC3339)}
-	case m.in.Observed.At.Sub(a.retriedAt) < failureWarningPeriod:
-		m.Warning = Warning{ReasonFailed, a.failureMessage + "; trying again"}
+	case !d.hasNextStepFailedBefore() || attempts.failureMessage == "":
+	case attempts.retriedAt.IsZero():
+		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again at " + attempts.retryAt.UTC().Format(time.RFC3339)}
+	case d.in.Observed.At.Sub(attempts.retriedAt) < failureWarningPeriod:
+		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again"}
 	}
 }
 

@@ -16,6 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// Auto-rebalancing has three modes: add-brokers fills new brokers, remove-brokers empties leaving brokers, and imbalance evens
+// out the disk usage. This file says which modes a Kafka enables, and what to do next with the KafkaRebalance of each mode.
+// The methods of decider write their results into the Decision that Decide returns.
+
 // Enabled reports whether a mode of auto-rebalance is on. The annotation sluice.dev/auto-rebalance decides if it is set, and
 // otherwise spec.cruiseControl.autoRebalance. If neither lists modes, add-brokers and remove-brokers are on, and imbalance is
 // off.
@@ -23,8 +27,9 @@ func Enabled(k *apiv1.Kafka, mode string) bool {
 	if value, set := k.Annotations[apiv1.AnnotationAutoRebalance]; set {
 		return slices.Contains(Modes(value), mode)
 	}
-	listed := configuredModes(k)
-	return len(listed) == 0 && mode != apiv1.ModeImbalance || slices.ContainsFunc(listed, func(a apiv1.AutoRebalance) bool { return a.Mode == mode })
+	listedModes := configuredModes(k)
+	return len(listedModes) == 0 && mode != apiv1.ModeImbalance ||
+		slices.ContainsFunc(listedModes, func(a apiv1.AutoRebalance) bool { return a.Mode == mode })
 }
 
 // Modes splits a value of the annotation sluice.dev/auto-rebalance into its modes.
@@ -71,12 +76,12 @@ func configuredModes(k *apiv1.Kafka) []apiv1.AutoRebalance {
 // enough, because a pod is ready before its broker can take replicas.
 const newBrokerPollInterval = 5 * time.Second
 
-// scalingOf returns the brokers to empty and to fill, for the enabled modes. status.autoRebalance lists these brokers until
-// the work is done. A broker that is listed there for removal but now stays has had its removal canceled, and is filled like
-// a new broker.
+// scalingOf returns the brokers to empty and to fill, for the enabled modes. The Kafka's status.autoRebalance remembers these
+// brokers until the work is done. If the status lists a broker for removal, but the broker is staying, then the user has
+// canceled the scale-down. That broker is filled like a new broker.
 func scalingOf(in Input) Scaling {
 	s := Scaling{Staying: brokerids.Union(in.Staying), Blocked: brokerids.Union(in.Blocked), Drained: true}
-	before := in.Kafka.Status.AutoRebalance
+	status := in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
 		s.Leaving = in.ScaleDown.Cordon
 		s.Drained = len(in.ScaleDown.Drain) == 0
@@ -84,9 +89,9 @@ func scalingOf(in Input) Scaling {
 	if !Enabled(in.Kafka, apiv1.ModeAddBrokers) {
 		return s
 	}
-	gained := brokerids.Union(brokerIDs(before.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(before.BrokersOf(apiv1.ModeRemoveBrokers)))
-	// The initial brokers of a new cluster need no filling. status.kafkaVersion is set only once all nodes have run, so
-	// brokers count as gained only after that.
+	gained := brokerids.Union(brokerIDs(status.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(status.BrokersOf(apiv1.ModeRemoveBrokers)))
+	// The initial brokers of a new cluster need no filling. A cluster counts as new until status.kafkaVersion is set, which
+	// happens once all its nodes have run.
 	if in.Kafka.Status.KafkaVersion != "" {
 		gained = brokerids.Union(gained, in.Gained)
 	}
@@ -95,36 +100,36 @@ func scalingOf(in Input) Scaling {
 }
 
 // continueScaling decides what happens to an existing KafkaRebalance that empties or fills brokers.
-func (m *machine) continueScaling(r *apiv1.KafkaRebalance, mode string) {
-	m.state = stateDuring(mode)
-	running := m.operationOf(r, mode)
-	outdated := m.scaling.Outdates(running, m.next)
-	why := m.whyUnusable(r, mode)
+func (d *decider) continueScaling(r *apiv1.KafkaRebalance, mode string) {
+	d.statusState = statusStateForMode(mode)
+	running := d.operationOf(r, mode)
+	outdated := d.scaling.Outdates(running, d.nextStep)
+	why := d.whyUnusable(r, mode)
 	switch {
 	case why != "":
-		m.delete(r, Stopped, why)
-	case len(m.in.ScaleDown.Cordon)+len(brokerids.Both(running.Brokers, m.scaling.Staying)) == 0:
-		m.delete(r, "", "") // its brokers are gone
-	case outdated && !m.hasBrokersLeft(mode):
-		m.delete(r, Stopped, "it is not needed any more")
-	case stoppedByUser(r):
-		m.handleStoppedByUser(r)
+		d.deleteRebalance(r, Stopped, why)
+	case len(d.in.ScaleDown.Cordon)+len(brokerids.Both(running.Brokers, d.scaling.Staying)) == 0:
+		d.deleteRebalance(r, "", "") // its brokers are gone
+	case outdated && !d.hasBrokersLeft(mode):
+		d.deleteRebalance(r, Stopped, "it is not needed any more")
+	case isStoppedByUser(r):
+		d.handleStoppedByUser(r)
 	case outdated:
-		m.replan(r)
+		d.refreshOrDelete(r)
 	case stateOf(r) == apiv1.RebalanceNotReady:
-		m.fail(r, running)
+		d.handleFailedRebalance(r, running)
 	case stateOf(r) == apiv1.RebalanceReady:
-		m.finish(r, running)
+		d.handleReadyRebalance(r, running)
 	default:
-		m.reportProgress(r)
+		d.reportProgress(r)
 	}
 }
 
-// operationOf returns the operation that a KafkaRebalance was planned for. The annotation sluice.dev/planned-for-brokers
-// lists the brokers that the plan could use. If it is missing, these are assumed to be the staying brokers without the new
-// ones.
-func (m *machine) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
-	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: brokerids.Without(m.scaling.Staying, m.scaling.Gained)}
+// operationOf returns the operation that a KafkaRebalance was planned for. Its field Among, the brokers that the plan could
+// put replicas on, comes from the annotation sluice.dev/planned-for-brokers. Without that annotation, Among is assumed to be
+// all staying brokers except the new ones.
+func (d *decider) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
+	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: brokerids.Without(d.scaling.Staying, d.scaling.Gained)}
 	if text, found := r.Annotations[apiv1.AnnotationPlannedFor]; found {
 		op.Among = ParseIDs(text)
 	}
@@ -132,119 +137,123 @@ func (m *machine) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
 }
 
 // hasBrokersLeft reports whether any broker is left to empty or to fill.
-func (m *machine) hasBrokersLeft(mode string) bool {
+func (d *decider) hasBrokersLeft(mode string) bool {
 	if mode == apiv1.ModeAddBrokers {
-		return len(m.scaling.Gained) > 0
+		return len(d.scaling.Gained) > 0
 	}
-	return !m.scaling.Drained
+	return !d.scaling.Drained
 }
 
-// finish handles a KafkaRebalance that is Ready, which means that Kafka showed its goal to be met. It is planned again
-// if emptied brokers have received new replicas since then, and deleted otherwise.
-func (m *machine) finish(r *apiv1.KafkaRebalance, running Operation) {
+// handleReadyRebalance handles a KafkaRebalance that has succeeded. Normally it is deleted. If the emptied brokers have
+// received new replicas in the meantime, it is planned again after a backoff.
+func (d *decider) handleReadyRebalance(r *apiv1.KafkaRebalance, running Operation) {
 	switch {
 	case running.Mode == apiv1.ModeAddBrokers:
-		m.scaling.Gained = brokerids.Without(m.scaling.Gained, running.Brokers)
-	case m.scaling.Drained:
-	case m.scheduleRetry(r):
-		m.replan(r)
+		d.scaling.Gained = brokerids.Without(d.scaling.Gained, running.Brokers)
+	case d.scaling.Drained:
+	case d.scheduleRetry(r):
+		d.refreshOrDelete(r)
 		return
 	default:
-		m.reportProgress(r)
+		d.reportProgress(r)
 		return
 	}
-	m.Memory.resetFailures()
-	m.delete(r, Finished, "")
+	d.Memory.resetFailures()
+	d.deleteRebalance(r, Finished, "")
 }
 
-// replan refreshes a KafkaRebalance with the brokers of the next step. If that step has to wait or has another mode, it
-// deletes the KafkaRebalance.
-func (m *machine) replan(r *apiv1.KafkaRebalance) {
-	if m.next.Mode == r.Spec.Mode && m.next.Waits == "" {
-		m.refresh(r, m.next.Operation)
+// refreshOrDelete requests a new proposal for a KafkaRebalance, with the brokers that have to be emptied or filled next. It
+// deletes the KafkaRebalance instead if that operation cannot start yet or has another mode.
+func (d *decider) refreshOrDelete(r *apiv1.KafkaRebalance) {
+	if d.nextStep.Mode == r.Spec.Mode && d.nextStep.Waits == "" {
+		d.refreshRebalance(r, d.nextStep.Operation)
 		return
 	}
-	m.delete(r, Stopped, cmp.Or(m.next.Waits, "it waits until "+describeBrokers(m.next.Brokers)+" can be removed"))
-	m.reportWait()
+	d.deleteRebalance(r, Stopped, cmp.Or(d.nextStep.Waits, "it waits until "+describeBrokers(d.nextStep.Brokers)+" can be removed"))
+	d.reportWait()
 }
 
-// reportWait says what the next step waits for, if anything.
-func (m *machine) reportWait() {
-	if m.next.Waits == "" {
+// reportWait reports why the next operation cannot start yet: in the Rebalancing condition, or in a warning if a user has to
+// act. It does nothing if the operation can start.
+func (d *decider) reportWait() {
+	if d.nextStep.Waits == "" {
 		return
 	}
-	what, reason := activity(m.next.Mode)
-	text := fmt.Sprintf("%s %s: %s", what, describeBrokers(m.next.Brokers), m.next.Waits)
-	if m.next.Overdue {
-		m.Warning = Warning{ReasonAwaitsBrokers, text}
-		m.RequeueAfter = progressInterval
+	activity, reason := describeActivity(d.nextStep.Mode)
+	text := fmt.Sprintf("%s %s: %s", activity, describeBrokers(d.nextStep.Brokers), d.nextStep.Waits)
+	if d.nextStep.Overdue {
+		d.Warning = Warning{ReasonAwaitsBrokers, text}
+		d.RequeueAfter = progressInterval
 		return
 	}
-	m.MovingFor = reason
-	m.Moving = text
-	m.RequeueAfter = newBrokerPollInterval
+	d.MovingFor = reason
+	d.Moving = text
+	d.RequeueAfter = newBrokerPollInterval
 }
 
-// balanceInterval is how long after the last rebalance of a cluster its balance is checked.
-const balanceInterval = time.Hour
+// balanceCheckInterval is how long after the last rebalance the imbalance mode checks the disk usage.
+const balanceCheckInterval = time.Hour
 
-// balanceDue reports whether it is time to check the balance of a cluster. A KafkaRebalance that a user has created postpones
-// the check, because the user may want an uneven cluster, for example to remove a broker.
-func (m *machine) balanceDue() bool {
-	before := m.in.Kafka.Status.AutoRebalance
-	if !Enabled(m.in.Kafka, apiv1.ModeImbalance) || before == nil || before.State != apiv1.AutoRebalanceIdle || len(m.in.ScaleDown.Cordon) > 0 {
+// isBalanceCheckDue reports whether it is time to check the disk usage for the imbalance mode. A KafkaRebalance that a user
+// has created postpones the check, because the user may want an uneven cluster, for example to remove a broker.
+func (d *decider) isBalanceCheckDue() bool {
+	status := d.in.Kafka.Status.AutoRebalance
+	if !Enabled(d.in.Kafka, apiv1.ModeImbalance) || status == nil ||
+		status.State != apiv1.AutoRebalanceIdle || len(d.in.ScaleDown.Cordon) > 0 {
 		return false
 	}
-	isRebalancing := slices.ContainsFunc(m.in.Rebalances, func(r *apiv1.KafkaRebalance) bool {
+	isRebalancing := slices.ContainsFunc(d.in.Rebalances, func(r *apiv1.KafkaRebalance) bool {
 		state := r.State()
-		return m.isOfCluster(r) && (state == apiv1.RebalanceNew || state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceRebalancing)
+		return d.belongsToCluster(r) &&
+			(state == apiv1.RebalanceNew || state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceRebalancing)
 	})
-	return !isRebalancing && m.in.Observed.At.Sub(m.idleSince()) >= balanceInterval
+	return !isRebalancing && d.in.Observed.At.Sub(d.idleSince()) >= balanceCheckInterval
 }
 
-// idleSince returns when a rebalance of the cluster last changed its state, or zero if that is unknown or the imbalance
-// mode is off. The time is also kept in the status, because KafkaRebalances get deleted.
-func (m *machine) idleSince() (last time.Time) {
-	if !Enabled(m.in.Kafka, apiv1.ModeImbalance) {
-		return last
+// idleSince returns when a rebalance of the cluster last changed its state, or zero if that is unknown or the imbalance mode
+// is off. A KafkaRebalance may be deleted, so the time is also kept in the Kafka's status.autoRebalance.lastTransitionTime.
+func (d *decider) idleSince() (lastChange time.Time) {
+	if !Enabled(d.in.Kafka, apiv1.ModeImbalance) {
+		return lastChange
 	}
-	last, _ = time.Parse(time.RFC3339, m.in.Kafka.Status.AutoRebalance.LastTransitionTime)
-	for _, r := range m.in.Rebalances {
-		at, _ := time.Parse(time.RFC3339, stateCondition(r).LastTransitionTime)
+	lastChange, _ = time.Parse(time.RFC3339, d.in.Kafka.Status.AutoRebalance.LastTransitionTime)
+	for _, r := range d.in.Rebalances {
+		changedAt, _ := time.Parse(time.RFC3339, stateCondition(r).LastTransitionTime)
 		if r.DeletionTimestamp != nil {
-			at = r.DeletionTimestamp.Time
+			changedAt = r.DeletionTimestamp.Time
 		}
-		if m.isOfCluster(r) && at.After(last) && at.Before(m.in.Observed.At.Add(balanceInterval)) {
-			last = at
+		if d.belongsToCluster(r) && changedAt.After(lastChange) && changedAt.Before(d.in.Observed.At.Add(balanceCheckInterval)) {
+			lastChange = changedAt
 		}
 	}
-	return last
+	return lastChange
 }
 
-// isDiskUsageUneven reports whether the disk usage of the brokers deviates by more than the planner tolerates. Cordoned
-// brokers do not count. It returns false if the disk usage of any other broker is unknown.
-func (m *machine) isDiskUsageUneven() bool {
-	var n, sum, squares float64
-	cordonedByUser, _ := nodepool.ParseCordon(m.in.Kafka.Annotations[apiv1.AnnotationCordon])
-	for _, id := range m.in.Staying {
-		if cordoned, _ := m.in.Observed.Cordoned(id); cordoned || cordonedByUser.Contains(id) {
+// isDiskUsageUneven reports whether the standard deviation of the brokers' disk usage, divided by the mean, exceeds
+// placement.DefaultDeviation. For example, two brokers at 45% and 55% give 5/50 = 0.1. Cordoned brokers do not count. It
+// returns false if the disk usage of any other broker is unknown.
+func (d *decider) isDiskUsageUneven() bool {
+	var brokerCount, sum, sumOfSquares float64
+	cordonedByUser, _ := nodepool.ParseCordon(d.in.Kafka.Annotations[apiv1.AnnotationCordon])
+	for _, id := range d.in.Staying {
+		if cordoned, _ := d.in.Observed.Cordoned(id); cordoned || cordonedByUser.Contains(id) {
 			continue
 		}
-		dirs, _ := m.in.Observed.LogDirs[id].Get()
-		share, known := diskUsage(dirs)
+		dirs, _ := d.in.Observed.LogDirs[id].Get()
+		usage, known := diskUsage(dirs)
 		if !known {
 			return false
 		}
-		n++
-		sum += share
-		squares += share * share
+		brokerCount++
+		sum += usage
+		sumOfSquares += usage * usage
 	}
-	mean := sum / n
-	return n > 1 && mean > 0 && math.Sqrt(max(squares/n-mean*mean, 0))/mean > placement.DefaultDeviation
+	mean := sum / brokerCount
+	return brokerCount > 1 && mean > 0 && math.Sqrt(max(sumOfSquares/brokerCount-mean*mean, 0))/mean > placement.DefaultDeviation
 }
 
 // diskUsage returns the fraction of the capacity of a broker's log directories that is in use.
-func diskUsage(dirs []observed.LogDir) (share float64, known bool) {
+func diskUsage(dirs []observed.LogDir) (usedFraction float64, known bool) {
 	var total, used int64
 	for _, d := range dirs {
 		if d.Offline || d.Total <= 0 || d.Usable < 0 {
@@ -259,62 +268,67 @@ func diskUsage(dirs []observed.LogDir) (share float64, known bool) {
 	return float64(used) / float64(total), true
 }
 
-// continueBalancing decides what happens to the existing KafkaRebalance of the imbalance mode. A scaling takes priority
-// over it.
-func (m *machine) continueBalancing(r *apiv1.KafkaRebalance) {
-	m.state = stateDuring(apiv1.ModeImbalance)
-	why := m.whyUnusable(r, apiv1.ModeImbalance)
-	if m.next.Mode != "" {
+// continueBalancing decides what happens to the existing KafkaRebalance of the imbalance mode. That rebalance is stopped as
+// soon as brokers have to be emptied or filled.
+func (d *decider) continueBalancing(r *apiv1.KafkaRebalance) {
+	d.statusState = statusStateForMode(apiv1.ModeImbalance)
+	why := d.whyUnusable(r, apiv1.ModeImbalance)
+	if d.nextStep.Mode != "" {
 		why = cmp.Or(why, "brokers are being added or removed first")
 	}
 	switch {
 	case why != "":
-		m.delete(r, Stopped, why)
-	case stoppedByUser(r):
-		m.handleStoppedByUser(r)
+		d.deleteRebalance(r, Stopped, why)
+	case isStoppedByUser(r):
+		d.handleStoppedByUser(r)
 	case stateOf(r) == apiv1.RebalanceReady:
-		m.delete(r, Finished, "")
+		d.deleteRebalance(r, Finished, "")
 	case stateOf(r) == apiv1.RebalanceNotReady:
-		m.delete(r, Failed, "KafkaRebalance "+r.Name+" could not balance the brokers: "+cmp.Or(stateMessage(r), "it gives no reason"))
-	case m.missedWindow(r):
-		m.delete(r, Stopped, "the maintenance window has closed before it could start")
+		d.deleteRebalance(r, Failed,
+			"KafkaRebalance "+r.Name+" could not balance the brokers: "+cmp.Or(stateMessage(r), "it gives no reason"))
+	case d.wouldStartOutsideWindow(r):
+		d.deleteRebalance(r, Stopped, "the maintenance window has closed before it could start")
 	default:
-		m.reportProgress(r)
+		d.reportProgress(r)
 	}
 }
 
 // rebalanceStopTimeout is how long the removal of brokers waits for a rebalance to end.
 const rebalanceStopTimeout = 2 * time.Minute
 
-// whyRemovalWaits says why leaving brokers must not be removed yet, or returns an empty string. A rebalance may still
-// move replicas to them if it fills them, or if it was planned before the scale-down. The wait is short, because such a
-// rebalance is being stopped or planned again.
-func (m *machine) whyRemovalWaits(rebalances ...*apiv1.KafkaRebalance) string {
+// whyRemovalWaits says why leaving brokers must not be removed yet, or returns an empty string. They must stay while a
+// rebalance may still move replicas onto them: an add-brokers rebalance for these same brokers, or any rebalance that was
+// planned before the scale-down. Such a rebalance is already being stopped or planned again, so the wait is limited to
+// rebalanceStopTimeout.
+func (d *decider) whyRemovalWaits(rebalances ...*apiv1.KafkaRebalance) string {
 	for _, r := range rebalances {
-		if r == nil || !mayMoveReplicasTo(r, m.in.ScaleDown.Cordon) {
+		if r == nil || !mayMoveReplicasTo(r, d.in.ScaleDown.Cordon) {
 			continue
 		}
-		if m.Memory.removalDelayedSince.IsZero() {
-			m.Memory.removalDelayedSince = m.in.Observed.At
+		if d.Memory.removalDelayedSince.IsZero() {
+			d.Memory.removalDelayedSince = d.in.Observed.At
 		}
-		if m.in.Observed.At.Sub(m.Memory.removalDelayedSince) < rebalanceStopTimeout {
+		if d.in.Observed.At.Sub(d.Memory.removalDelayedSince) < rebalanceStopTimeout {
 			return "KafkaRebalance " + r.Name + " may still move replicas to them"
 		}
 		return ""
 	}
-	m.Memory.removalDelayedSince = time.Time{}
+	d.Memory.removalDelayedSince = time.Time{}
 	return ""
 }
 
+// mayMoveReplicasTo reports whether a KafkaRebalance may still put replicas on one of the leaving brokers.
 func mayMoveReplicasTo(r *apiv1.KafkaRebalance, leaving []int32) bool {
 	brokers := brokerIDs(r.Spec.Brokers)
-	terminating := r.DeletionTimestamp != nil
+	isBeingDeleted := r.DeletionTimestamp != nil
 	switch {
-	case terminating && !slices.Contains(r.Finalizers, apiv1.FinalizerRebalance):
+	case isBeingDeleted && !slices.Contains(r.Finalizers, apiv1.FinalizerRebalance):
 		return false
-	case !terminating && !slices.Contains(activeStates, r.State()):
+	case !isBeingDeleted && !slices.Contains(activeStates, r.State()):
 		return false
 	case r.Spec.Mode == apiv1.ModeRemoveBrokers:
+		// The plan keeps replicas only off the brokers in spec.brokers. If a change is still unprocessed, the plan may have
+		// been made for an older spec.brokers.
 		return len(brokerids.Without(leaving, brokers)) > 0 || len(leaving) > 0 && hasUnprocessedChange(r)
 	case r.Spec.Mode == apiv1.ModeAddBrokers:
 		return len(brokerids.Both(brokers, leaving)) > 0
@@ -322,24 +336,25 @@ func mayMoveReplicasTo(r *apiv1.KafkaRebalance, leaving []int32) bool {
 	return len(leaving) > 0
 }
 
-// handleMissingController applies when the operator runs without the rebalance controller. It creates no
-// KafkaRebalance, which would wait forever, and deletes those that have not started. A KafkaRebalance in progress is
-// left to the controller that started it.
-func (m *machine) handleMissingController(rebalances ...*apiv1.KafkaRebalance) {
-	m.state = apiv1.AutoRebalanceIdle
+// handleMissingController is called when the operator runs without the rebalance controller. A new KafkaRebalance would wait
+// forever, so it warns instead of creating one. It deletes the KafkaRebalances that have not started, and leaves one that is
+// in progress to the controller that started it.
+func (d *decider) handleMissingController(rebalances ...*apiv1.KafkaRebalance) {
+	d.statusState = apiv1.AutoRebalanceIdle
 	for _, r := range rebalances {
 		if r != nil && slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance) && !slices.Contains(r.Finalizers, apiv1.FinalizerRebalance) {
-			m.delete(r, "", "")
+			d.deleteRebalance(r, "", "")
 			break
 		}
 	}
-	mode := m.next.Mode
-	brokers := m.next.Brokers
+	mode := d.nextStep.Mode
+	brokers := d.nextStep.Brokers
 	if len(brokers) == 0 {
 		return
 	}
-	m.Warning = Warning{ReasonNobodyMoves, fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
-		"Add it to controllers in the chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
-		describeBrokers(brokers), pastTense(mode), apiv1.AnnotationAutoRebalance,
-		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+mode, JoinIDs(brokers)))}
+	d.Warning = Warning{ReasonNobodyMoves,
+		fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
+			"Add it to controllers in the chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
+			describeBrokers(brokers), modeVerbPastTense(mode), apiv1.AnnotationAutoRebalance,
+			words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+mode, JoinIDs(brokers)))}
 }

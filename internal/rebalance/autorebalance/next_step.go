@@ -12,15 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// When a cluster is scaled, leaving brokers have to be emptied and new brokers have to be filled with replicas. This file
+// decides which of the two comes next, and what it has to wait for.
+
 const (
-	// newBrokerTimeout is how long a scaling waits for a new broker, which may first need a Kubernetes node, a volume and
-	// the image. After that time, the broker is overdue.
+	// newBrokerTimeout is how long a scaling waits for a new broker, which may first need a Kubernetes node, a volume and the
+	// image. A broker that still cannot take replicas after that time is called overdue.
 	newBrokerTimeout = 15 * time.Minute
-	// replacementPoolTimeout is how long the last brokers of a rack keep their replicas. The node pool that replaces them
-	// is a separate resource, which may be applied a little later.
+	// replacementPoolTimeout is how long to wait before emptying the last brokers of a rack. A node pool that replaces them is
+	// a separate resource, which the user may apply a little later.
 	replacementPoolTimeout = time.Minute
-	// brokerRemovalTimeout is how long the filling of new brokers waits for emptied brokers to be removed, because a plan
-	// would still count those brokers. Strimzi removes them in its next reconciliation, after two minutes by default.
+	// brokerRemovalTimeout is how long to wait for emptied brokers to be removed before new brokers are filled. A plan made
+	// earlier would still count on the emptied brokers. Strimzi removes them in its next reconciliation, after two minutes by
+	// default.
 	brokerRemovalTimeout = 5 * time.Minute
 	// unassignedID stands for new brokers that have no ID yet.
 	unassignedID = -1
@@ -37,18 +41,18 @@ type Scaling struct {
 	Unconfirmed []int32
 	// Blocked are new brokers that do not start until a user acts. They are overdue at once.
 	Blocked []int32
-	// Unnamed reports that the pools ask for more brokers, which have no ID yet.
+	// Unnamed reports that the node pools ask for more brokers, which have no node ID yet.
 	Unnamed bool
 	// Leaving are the brokers that are being removed. Drained reports that none of them has a replica.
 	Leaving []int32
 	Drained bool
-	// Off are the modes in which users move the replicas themselves. See Under.
+	// Off lists the disabled auto-rebalance modes, in which users move the replicas themselves. The method Under sets it.
 	Off []string
 }
 
-// Under returns the scaling restricted to the auto-rebalance modes that a Kafka enables. If add-brokers is off, no broker
-// counts as gained, so a broker that is added during that time is not filled later either. If remove-brokers is off, the user
-// has to empty the leaving brokers.
+// Under returns the scaling as it applies under the auto-rebalance settings of a Kafka:
+//   - If add-brokers is off, Gained is cleared. A broker that is added during that time is not filled later either.
+//   - If remove-brokers is off, the user has to empty the leaving brokers.
 func (s Scaling) Under(k *apiv1.Kafka) Scaling {
 	s.Off = slices.DeleteFunc([]string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers}, func(mode string) bool { return Enabled(k, mode) })
 	if s.IsOff(apiv1.ModeAddBrokers) {
@@ -57,7 +61,7 @@ func (s Scaling) Under(k *apiv1.Kafka) Scaling {
 	return s
 }
 
-// IsOff reports whether users move the replicas themselves in a mode.
+// IsOff reports whether an auto-rebalance mode is disabled.
 func (s Scaling) IsOff(mode string) bool { return slices.Contains(s.Off, mode) }
 
 // AwaitsUser reports that leaving brokers have replicas that only a user will move.
@@ -82,7 +86,7 @@ func (s Scaling) Cancels(running Operation) bool {
 	return len(brokerids.Without(running.Brokers, s.Gained)) > 0
 }
 
-// HasRemoved reports whether all brokers that an operation empties have left the pools.
+// HasRemoved reports whether op is a remove-brokers operation whose brokers are all gone from the node pools.
 func (s Scaling) HasRemoved(op Operation) bool {
 	return op.Mode == apiv1.ModeRemoveBrokers && len(brokerids.Both(op.Brokers, brokerids.Union(s.Staying, s.Leaving))) == 0
 }
@@ -92,7 +96,7 @@ type Operation struct {
 	// Mode is remove-brokers or add-brokers.
 	Mode    string
 	Brokers []int32
-	// Among are the brokers that the plan takes into account: all staying brokers except new ones that are overdue.
+	// Among are the brokers that the plan may put replicas on: all staying brokers except new ones that are overdue.
 	Among []int32
 }
 
@@ -113,23 +117,23 @@ type Step struct {
 	Overdue bool
 }
 
-// Waiting has the start times of waits, which each call of Next passes to the following call. If it is lost, the waits start
-// again.
+// Waiting records when each wait began, so that Next can time it out. The caller passes it from one call of Next to the
+// following call. If it is lost, the timeouts start again.
 type Waiting struct {
 	// unreadySince has the time since which each new broker has been unable to take replicas.
 	unreadySince map[int32]time.Time
-	// leaving and drained are copies of the fields of the Scaling, and since is when either of them last changed.
-	leaving []int32
-	drained bool
-	since   time.Time
+	// leaving and drained are copies of the fields of the Scaling, and changedAt is when either of them last changed.
+	leaving   []int32
+	drained   bool
+	changedAt time.Time
 }
 
-// Next decides which brokers to empty or to fill, and whether the cluster is ready for that. A plan can use only
-// registered brokers, so the step waits until Kafka has all desired brokers. Otherwise replicas would be copied twice,
-// and replicas of one partition could share a rack in between.
+// Next decides which brokers to empty or to fill, and whether the cluster is ready for that. Emptying comes first. A plan can
+// use only registered brokers, so the step waits until all new brokers have registered. Otherwise replicas would be copied
+// twice, first to the old brokers and then to the new ones, and replicas of one partition could share a rack in between.
 //
 // The observation must include the registered brokers, and the log directories of the gained brokers.
-func (s Scaling) Next(cluster observed.Cluster, before Waiting) (Step, Waiting) {
+func (s Scaling) Next(cluster observed.Cluster, previous Waiting) (Step, Waiting) {
 	if s.Done() {
 		return Step{}, Waiting{}
 	}
@@ -141,46 +145,48 @@ func (s Scaling) Next(cluster observed.Cluster, before Waiting) (Step, Waiting) 
 	if !known {
 		step.Waits = fmt.Sprintf("the brokers could not be listed: %v", cluster.Registration.Err())
 		step.Overdue = true
-		return step, before
+		return step, previous
 	}
-	w := Waiting{leaving: s.Leaving, drained: s.Drained, since: cluster.At}
-	if slices.Equal(before.leaving, s.Leaving) && before.drained == s.Drained && !before.since.IsZero() {
-		w.since = before.since
+	waiting := Waiting{leaving: s.Leaving, drained: s.Drained, changedAt: cluster.At}
+	if slices.Equal(previous.leaving, s.Leaving) && previous.drained == s.Drained && !previous.changedAt.IsZero() {
+		waiting.changedAt = previous.changedAt
 	}
-	n := s.unreadyNewBrokers(cluster, before)
-	w.unreadySince = n.since
-	step.Among = brokerids.Without(s.desiredBrokers(), n.overdue)
+	unready := s.unreadyNewBrokers(cluster, previous)
+	waiting.unreadySince = unready.unreadySince
+	step.Among = brokerids.Without(s.desiredBrokers(), unready.overdue)
 	if step.Mode == apiv1.ModeRemoveBrokers {
-		return s.removalStep(step, n, s.lostRacks(registration, step.Among), cluster.At.Sub(w.since)), w
+		return s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.Among),
+			cluster.At.Sub(waiting.changedAt)), waiting
 	}
-	return s.additionStep(step, n, cluster.At.Sub(w.since)), w
+	return s.additionStep(step, unready, cluster.At.Sub(waiting.changedAt)), waiting
 }
 
-// removalStep adds to a remove-brokers step what it has to wait for.
-func (s Scaling) removalStep(step Step, n unreadyBrokers, lostRacks []string, waited time.Duration) Step {
+// removalStep returns a remove-brokers step with Waits set if it cannot start yet. lostRacks are the racks that would be left
+// without a broker. waited is the time since the leaving brokers last changed or became empty.
+func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []string, waited time.Duration) Step {
 	switch {
-	case len(n.overdue) < len(n.since):
-		step.Waits = "waiting for new brokers, so that replicas are copied only once: " + n.String()
-	case len(lostRacks) > 0 && len(n.overdue) > 0:
+	case len(unready.overdue) < len(unready.unreadySince): // some unready broker is not overdue yet
+		step.Waits = "waiting for new brokers, so that replicas are copied only once: " + unready.String()
+	case len(lostRacks) > 0 && len(unready.overdue) > 0:
 		step.Among = s.desiredBrokers()
 		step.Overdue = true
 		step.Waits = fmt.Sprintf("waiting for new brokers, because no other is left in %s: %s. %s; to do without them, scale their pool down",
-			strings.Join(lostRacks, " and "), n, s.advice(n))
+			strings.Join(lostRacks, " and "), unready, s.describeRemedy(unready))
 	case len(lostRacks) > 0 && waited < replacementPoolTimeout:
 		step.Waits = fmt.Sprintf("no other broker is left in %s; waiting a minute for a pool that replaces them", strings.Join(lostRacks, " and "))
 	}
 	return step
 }
 
-// additionStep adds to an add-brokers step what it has to wait for. If the step can start, overdue brokers are left
-// out.
-func (s Scaling) additionStep(step Step, n unreadyBrokers, waited time.Duration) Step {
-	ready := brokerids.Without(s.Gained, n.overdue)
+// additionStep returns an add-brokers step with Waits set if it cannot start yet. If the step can start, overdue brokers are
+// left out of it.
+func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Duration) Step {
+	ready := brokerids.Without(s.Gained, unready.overdue)
 	switch {
-	case len(n.overdue) < len(n.since):
-		step.Waits = "waiting for new brokers: " + n.String()
+	case len(unready.overdue) < len(unready.unreadySince):
+		step.Waits = "waiting for new brokers: " + unready.String()
 	case len(ready) == 0:
-		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", n, s.advice(n))
+		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", unready, s.describeRemedy(unready))
 		step.Overdue = true
 	case len(s.Leaving) > 0 && !s.AwaitsUser() && waited < brokerRemovalTimeout:
 		step.Waits = "waiting for the removal of " + describeBrokers(s.Leaving)
@@ -190,15 +196,15 @@ func (s Scaling) additionStep(step Step, n unreadyBrokers, waited time.Duration)
 	return step
 }
 
-func (s Scaling) advice(n unreadyBrokers) string {
-	if len(brokerids.Without(n.overdue, s.Blocked)) == 0 {
+func (s Scaling) describeRemedy(unready unreadyBrokers) string {
+	if len(brokerids.Without(unready.overdue, s.Blocked)) == 0 {
 		return "See the other warnings" // blocked brokers have no pods
 	}
 	return "Check their pods and cordons"
 }
 
-// Outdates reports whether a running operation has to end because it was planned for a different set of brokers. A
-// broker that is only down for a while does not make an operation outdated.
+// Outdates reports whether a running operation has to end because it was planned for a different set of brokers. A broker that
+// is only down for a while does not make an operation outdated.
 func (s Scaling) Outdates(running Operation, next Step) bool {
 	if running.Mode == apiv1.ModeRemoveBrokers {
 		hasMoreBrokers := len(brokerids.Without(next.Brokers, running.Brokers))+len(brokerids.Without(next.Among, running.Among)) > 0
@@ -215,74 +221,75 @@ func (s Scaling) desiredBrokers() []int32 {
 	return s.Staying
 }
 
-// lostRacks names the racks that have a leaving broker but none of the given staying brokers. Any staying broker can
-// replace a broker without a rack.
-func (s Scaling) lostRacks(registration observed.Registration, staying []int32) []string {
-	covered := map[string]bool{}
+// racksLosingAllBrokers names, for a message, the racks that have a leaving broker but none of the given staying brokers. A
+// leaving broker without a rack can be replaced by any staying broker. If no broker stays, its rack is named "the cluster".
+func (s Scaling) racksLosingAllBrokers(registration observed.Registration, staying []int32) []string {
+	hasReplacement := map[string]bool{}
 	for _, b := range registration.Brokers {
 		if slices.Contains(staying, b.ID) {
-			covered[b.Rack] = true
-			covered[""] = true
+			hasReplacement[b.Rack] = true
+			hasReplacement[""] = true
 		}
 	}
 	var lost []string
 	for _, b := range registration.Brokers {
 		switch {
-		case covered[b.Rack] || !slices.Contains(s.Leaving, b.ID):
+		case hasReplacement[b.Rack] || !slices.Contains(s.Leaving, b.ID):
 			continue
 		case b.Rack == "":
 			lost = append(lost, "the cluster")
 		default:
 			lost = append(lost, fmt.Sprintf("rack %q", b.Rack))
 		}
-		covered[b.Rack] = true
+		hasReplacement[b.Rack] = true // so that each rack is named only once
 	}
 	return lost
 }
 
 // unreadyBrokers are the new brokers that cannot take replicas.
 type unreadyBrokers struct {
-	since map[int32]time.Time
-	// overdue are the brokers that have been unready for newBrokerTimeout.
+	unreadySince map[int32]time.Time
+	// overdue are the brokers that have been unready for newBrokerTimeout, or that cannot start until a user acts.
 	overdue []int32
 	reasons []string
 }
 
 // String lists the reasons for the first few brokers.
 func (n unreadyBrokers) String() string {
-	const few = 5
-	return strings.Join(words.AtMost(n.reasons, few), ", ")
+	const maxListedReasons = 5
+	return strings.Join(words.AtMost(n.reasons, maxListedReasons), ", ")
 }
 
-func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, before Waiting) unreadyBrokers {
-	n := unreadyBrokers{since: map[int32]time.Time{}}
+func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous Waiting) unreadyBrokers {
+	unready := unreadyBrokers{unreadySince: map[int32]time.Time{}}
 	for _, id := range s.desiredBrokers() {
-		since, wasUnready := before.unreadySince[id]
+		since, wasUnready := previous.unreadySince[id]
 		why := s.whyUnready(cluster, id, wasUnready)
 		if why == "" {
 			continue
 		}
 		blocked := slices.Contains(s.Blocked, id)
-		if !wasUnready || blocked { // the timeout begins when the broker may start
+		if !wasUnready || blocked { // the timeout begins only once the broker is not blocked
 			since = cluster.At
 		}
-		n.since[id] = since
-		n.reasons = append(n.reasons, why)
+		unready.unreadySince[id] = since
+		unready.reasons = append(unready.reasons, why)
 		if blocked || cluster.At.Sub(since) >= newBrokerTimeout {
-			n.overdue = append(n.overdue, id)
+			unready.overdue = append(unready.overdue, id)
 		}
 	}
-	return n
+	return unready
 }
 
-// whyUnready says why a new broker cannot take replicas. It returns an empty string if the broker can take them or is
-// not new. A broker that has never registered counts as new even if it will not be filled. A broker may still be
-// cordoned if it reuses the ID of a removed broker, or if its removal was canceled.
+// whyUnready says why a new broker cannot take replicas. It returns an empty string if the broker can take them or is not new.
+// A broker that has never registered counts as new even if it is not in Gained.
+//
+// A new broker can be cordoned in two cases: it reuses the ID of a removed broker, or its own removal was canceled.
 func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool) string {
 	registration, _ := cluster.Registration.Get()
 	b, registered := registration.Broker(id)
 	gained := slices.Contains(s.Gained, id)
-	cordoned, answered := cluster.Cordoned(id)
+	cordoned, hasUsableLogDir := cluster.Cordoned(id)
 	switch {
 	case id == unassignedID:
 		return "some have no node ID yet"
@@ -292,7 +299,7 @@ func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool)
 		return fmt.Sprintf("broker %d is fenced", id)
 	case !gained:
 		return ""
-	case !answered:
+	case !hasUsableLogDir:
 		return fmt.Sprintf("broker %d reports no usable log directory", id)
 	case cordoned:
 		return fmt.Sprintf("broker %d is cordoned", id)

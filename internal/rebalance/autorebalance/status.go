@@ -8,9 +8,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stateDuring returns the state to report while a KafkaRebalance of a mode exists. Strimzi's CRD allows only the three states
-// that are returned here, so a cluster that is being balanced is reported as Idle.
-func stateDuring(mode string) string {
+// statusStateForMode returns the Kafka's status.autoRebalance.state while a KafkaRebalance of the given mode exists. Strimzi's
+// CRD allows only the three states that are returned here, so the mode imbalance has to be reported as Idle.
+func statusStateForMode(mode string) string {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
 		return apiv1.AutoRebalanceOnScaleDown
@@ -28,26 +28,28 @@ func storedState(s *apiv1.AutoRebalanceStatus) string {
 	return apiv1.AutoRebalanceIdle
 }
 
-// status returns the status.autoRebalance of the Kafka after this decision.
-func (m *machine) status() *apiv1.AutoRebalanceStatus {
-	before := m.in.Kafka.Status.AutoRebalance
-	now := &apiv1.AutoRebalanceStatus{State: m.state, LastTransitionTime: m.in.Observed.At.UTC().Format(time.RFC3339)}
-	if before != nil && before.State == m.state && m.Action.Verb == "" {
-		now.LastTransitionTime = before.LastTransitionTime
-		if since := m.idleSince(); !since.IsZero() {
-			now.LastTransitionTime = since.UTC().Format(time.RFC3339)
+// buildStatus returns the status.autoRebalance of the Kafka after this decision.
+func (d *decider) buildStatus() *apiv1.AutoRebalanceStatus {
+	previous := d.in.Kafka.Status.AutoRebalance
+	status := &apiv1.AutoRebalanceStatus{State: d.statusState, LastTransitionTime: d.in.Observed.At.UTC().Format(time.RFC3339)}
+	if previous != nil && previous.State == d.statusState && d.Action.Verb == "" {
+		status.LastTransitionTime = previous.LastTransitionTime
+		if since := d.idleSince(); !since.IsZero() {
+			status.LastTransitionTime = since.UTC().Format(time.RFC3339)
 		}
 	}
-	if len(m.scaling.Leaving) > 0 && !m.in.NoRebalancer {
-		now.Modes = append(now.Modes, apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeRemoveBrokers, Brokers: int64s(m.scaling.Leaving)})
+	if len(d.scaling.Leaving) > 0 && !d.in.NoRebalancer {
+		status.Modes = append(status.Modes,
+			apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeRemoveBrokers, Brokers: toInt64s(d.scaling.Leaving)})
 	}
-	if len(m.scaling.Gained) > 0 {
-		now.Modes = append(now.Modes, apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: int64s(m.scaling.Gained)})
+	if len(d.scaling.Gained) > 0 {
+		status.Modes = append(status.Modes,
+			apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: toInt64s(d.scaling.Gained)})
 	}
-	return now
+	return status
 }
 
-// progressInterval is how often to check a rebalance that is in progress, or new brokers that are overdue.
+// progressInterval is how often to check a rebalance that is in progress, or new brokers that take too long to start.
 const progressInterval = 30 * time.Second
 
 // Reasons of the condition Rebalancing.
@@ -58,14 +60,16 @@ const (
 )
 
 // reportProgress puts the progress of a KafkaRebalance into the Rebalancing condition.
-func (m *machine) reportProgress(r *apiv1.KafkaRebalance) {
-	what, reason := activity(r.Spec.Mode)
-	m.RequeueAfter = cmp.Or(m.RequeueAfter, progressInterval)
-	m.MovingFor = reason
-	m.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)", what, describeBrokers(brokerIDs(r.Spec.Brokers)), progressMessage(r), r.Name)
+func (d *decider) reportProgress(r *apiv1.KafkaRebalance) {
+	activity, reason := describeActivity(r.Spec.Mode)
+	d.RequeueAfter = cmp.Or(d.RequeueAfter, progressInterval)
+	d.MovingFor = reason
+	d.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)",
+		activity, describeBrokers(brokerIDs(r.Spec.Brokers)), describeProgress(r), r.Name)
 }
 
-func activity(mode string) (what, reason string) {
+// describeActivity returns the first word of the Rebalancing condition's message, and the condition's reason, for a mode.
+func describeActivity(mode string) (activity, reason string) {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
 		return "Removing", reasonRemoving
@@ -75,10 +79,10 @@ func activity(mode string) (what, reason string) {
 	return "Balancing", reasonBalancing
 }
 
-// progressMessage describes the progress of a KafkaRebalance in figures. It returns the message of the KafkaRebalance instead
-// if there are no figures, or if its state condition has a reason: a reason indicates a delay, which only the message
-// explains.
-func progressMessage(r *apiv1.KafkaRebalance) string {
+// describeProgress describes how far a KafkaRebalance has come, normally in figures such as "40% moved, 5m left". It falls
+// back to the message of the KafkaRebalance's state condition in two cases: there are no figures, or that condition has a
+// reason. A reason means that the rebalance is delayed, and only the message says why.
+func describeProgress(r *apiv1.KafkaRebalance) string {
 	state := stateOf(r)
 	switch {
 	case state == apiv1.RebalanceNew:
@@ -117,8 +121,8 @@ func stateCondition(r *apiv1.KafkaRebalance) apiv1.Condition {
 
 func stateMessage(r *apiv1.KafkaRebalance) string { return stateCondition(r).Message }
 
-// verb is what a mode does to brokers.
-func verb(mode string) string {
+// modeVerb returns the verb that messages use for what a mode does to brokers.
+func modeVerb(mode string) string {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
 		return "empty"
@@ -128,7 +132,7 @@ func verb(mode string) string {
 	return "balance"
 }
 
-func pastTense(mode string) string {
+func modeVerbPastTense(mode string) string {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
 		return "emptied"

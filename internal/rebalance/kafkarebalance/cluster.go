@@ -7,8 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// InputOf builds the Input for Decide from a KafkaRebalance and the policy of its cluster. policy.Kafka is nil if the Kafka
-// does not exist or is being deleted.
+// InputOf builds the Input for Decide, the state machine of a KafkaRebalance. It works out which operator runs the Kafka, and
+// whether the Kafka is paused. policy holds the Kafka and its related resources. policy.Kafka is nil if the Kafka does not
+// exist or is being deleted.
 func InputOf(r *apiv1.KafkaRebalance, policy moves.Policy, strimziIsInstalled bool) Input {
 	in := Input{Rebalance: r}
 	var blocker moves.Blocker
@@ -25,11 +26,11 @@ func InputOf(r *apiv1.KafkaRebalance, policy moves.Policy, strimziIsInstalled bo
 		in.Missing = blocker.Message
 	}
 	switch {
-	case len(policy.PodSets) > 0:
+	case len(policy.PodSets) > 0: // StrimziPodSets show that Strimzi runs the cluster
 		in.Cluster = Foreign
 	case in.Missing == "":
 		in.ClusterPaused = blocker.Blocks()
-	case hasFinalizer(r) && policy.Kafka != nil:
+	case hasFinalizer(r) && policy.Kafka != nil: // Sluice began this rebalance, but is not enabled for the Kafka any more
 		in.Cluster = TakenBack
 	case !hasFinalizer(r) && strimziIsInstalled: // Strimzi reports the missing Kafka
 		in.Cluster = Foreign
@@ -39,26 +40,26 @@ func InputOf(r *apiv1.KafkaRebalance, policy moves.Policy, strimziIsInstalled bo
 	return in
 }
 
-// Holder identifies a KafkaRebalance in the lock of its cluster.
+// Holder returns the identity under which a KafkaRebalance takes its cluster's lock for moving replicas.
 func Holder(r *apiv1.KafkaRebalance) moves.Holder {
 	return moves.Holder{Mover: moves.KafkaRebalance, Name: "KafkaRebalance " + r.Namespace + "/" + r.Name}
 }
 
-// CheckOthers returns moves.ErrBusy if a KafkaRebalance has to wait for another one of its cluster that is in the state
-// Rebalancing. The cluster's lock is not enough for that, because it is kept in memory: after a restart of the operator, the
-// other KafkaRebalance may not have taken the lock again yet.
+// CheckOthers returns moves.ErrBusy if r has to wait because another KafkaRebalance of its cluster is in the state
+// Rebalancing. The cluster's lock alone does not keep the two apart, because it is kept in memory. After a restart of the
+// operator, the other KafkaRebalance may not have taken the lock again yet.
 func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
-	mover := Holder(r).InMode(PlannedMode(r)).Mover
+	ownKind := Holder(r).InMode(PlannedMode(r)).Mover
 	for _, other := range all {
 		if other.Name == r.Name || other.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: other}).Verb == Leave {
 			continue
 		}
-		running := Holder(other)
-		if !specChanged(other) { // after an edit, the spec no longer shows the mode of the running plan
-			running = running.InMode(PlannedMode(other))
+		otherHolder := Holder(other)
+		if !hasSpecChanged(other) { // after an edit, the spec no longer shows the mode of the running plan
+			otherHolder = otherHolder.InMode(PlannedMode(other))
 		}
-		if mover.PriorityOver(running.Mover) != moves.RunsBeside {
-			return running.Busy()
+		if ownKind.PriorityOver(otherHolder.Mover) != moves.RunsBeside {
+			return otherHolder.Busy()
 		}
 	}
 	return nil

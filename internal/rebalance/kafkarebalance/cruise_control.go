@@ -18,6 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A Kafka can have its rebalances planned and executed by Cruise Control instead of by Sluice. This file translates a
+// KafkaRebalance into a request for Cruise Control, and the response into the status of the KafkaRebalance.
+
 // Reasons of the state condition of a KafkaRebalance that Cruise Control plans and executes.
 const (
 	ReasonCruiseControlUnavailable = "CruiseControlUnavailable"
@@ -40,17 +43,19 @@ func WaitReason(err error) string {
 	return ReasonCruiseControlUnavailable
 }
 
-// Request returns the request for Cruise Control. The error says what is wrong with the specification.
+// Request translates a KafkaRebalance into a request for Cruise Control. The error says what is wrong with its spec or
+// annotations.
 func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error) {
-	s := Settings(r)
+	settings := Settings(r)
 	request = cruisecontrol.Request{
 		Goals: r.Spec.Goals, SkipHardGoalCheck: r.Spec.SkipHardGoalCheck, Strategies: r.Spec.ReplicaMovementStrategies, ExcludedTopics: r.Spec.ExcludedTopics,
-		Throttle: s.Throttle, MovesPerBroker: s.MovesPerBroker, MovesWithinBroker: s.MovesWithinBroker, LeaderMoves: s.LeaderMoves,
+		Throttle: settings.Throttle, MovesPerBroker: settings.MovesPerBroker,
+		MovesWithinBroker: settings.MovesWithinBroker, LeaderMoves: settings.LeaderMoves,
 	}
 	if _, err := LeadersOnly(r, true); err != nil {
 		return request, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
 	}
-	switch mode(r) {
+	switch specMode(r) {
 	case apiv1.ModeFull:
 		request.Endpoint = cruisecontrol.Rebalance
 		request.RebalanceDisk = r.Spec.RebalanceDisk
@@ -59,26 +64,26 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 		}
 	case apiv1.ModeAddBrokers:
 		request.Endpoint = cruisecontrol.AddBroker
-		request.Brokers, err = brokerIDs(r.Spec.Brokers)
+		request.Brokers, err = parseSpecBrokers(r.Spec.Brokers)
 	case apiv1.ModeRemoveBrokers:
 		request.Endpoint = cruisecontrol.RemoveBroker
-		request.Brokers, err = brokerIDs(r.Spec.Brokers)
+		request.Brokers, err = parseSpecBrokers(r.Spec.Brokers)
 	case apiv1.ModeRemoveDisks:
 		if r.Spec.ExcludedTopics != "" {
 			return request, errors.New("spec.excludedTopics: Cruise Control cannot exclude topics when it empties a disk; remove it")
 		}
 		request = cruisecontrol.Request{Endpoint: cruisecontrol.RemoveDisks}
-		request.LogDirs, err = disks(r.Spec.MoveReplicasOffVolumes)
+		request.LogDirs, err = logDirsOfVolumes(r.Spec.MoveReplicasOffVolumes)
 	default:
-		err = unknownMode(r)
+		err = unknownModeError(r)
 	}
 	return request, err
 }
 
-// CruiseControlOperation returns the operation that corresponds to a request to Cruise Control. It is used to check afterward
-// whether the goal is met.
+// CruiseControlOperation converts a request for Cruise Control into a placement.Operation. After the rebalance, Sluice uses
+// the operation to check the result in Kafka, for example that the removed brokers are empty.
 func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Request) placement.Operation {
-	return placement.Operation{Mode: placement.Mode(mode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
+	return placement.Operation{Mode: placement.Mode(specMode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
 }
 
 // ExcludedByCruiseControl returns the topics that match spec.excludedTopics. Cruise Control evaluates that expression in
@@ -88,48 +93,51 @@ func ExcludedByCruiseControl(ctx context.Context, r *apiv1.KafkaRebalance, snaps
 	return topics
 }
 
-var brokerHost = regexp.MustCompile(`^[a-z0-9-]+\.([a-z0-9-]{1,63})-kafka-brokers\.([a-z0-9-]{1,63})\.svc`)
+// brokerHostRegexp matches <pod>.<Kafka name>-kafka-brokers.<namespace>.svc, and captures the Kafka's name and namespace.
+var brokerHostRegexp = regexp.MustCompile(`^[a-z0-9-]+\.([a-z0-9-]{1,63})-kafka-brokers\.([a-z0-9-]{1,63})\.svc`)
 
-// CheckCluster returns an error if the result of Cruise Control is for the brokers of another Kafka. It goes by the brokers'
-// host names, because Cruise Control does not report the ID of its cluster.
+// CheckCluster returns an error if a response of Cruise Control lists the brokers of a Kafka other than k. It compares the
+// brokers' host names, because Cruise Control does not report the ID of its cluster.
 func CheckCluster(k *apiv1.Kafka, result cruisecontrol.Result) error {
 	for _, b := range result.Brokers {
-		if m := brokerHost.FindStringSubmatch(b.Host); m != nil && (m[1] != k.Name || m[2] != k.Namespace) {
+		if m := brokerHostRegexp.FindStringSubmatch(b.Host); m != nil && (m[1] != k.Name || m[2] != k.Namespace) {
 			return fmt.Errorf("the Cruise Control in the annotation %s of Kafka %s belongs to Kafka %s/%s", apiv1.AnnotationCruiseControlURL, k.Name, m[2], m[1])
 		}
 	}
 	return nil
 }
 
-// CruiseControlOffer turns the result of a dry run of Cruise Control into an Offer. p supplies the current load of the
-// brokers.
+// CruiseControlOffer turns the result of a dry run of Cruise Control into an Offer, which is the proposal as it is shown to
+// the user for approval. p supplies the current load of the brokers.
 func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cruisecontrol.Result) (Offer, error) {
-	s := result.Summary
+	summary := result.Summary
 	raw, err := json.Marshal(struct {
 		cruisecontrol.Summary
 		Engine    string `json:"engine"`
 		ConfigMap string `json:"afterBeforeLoadConfigMap"`
-	}{s, apiv1.EngineCruiseControl, r.Name})
+	}{summary, apiv1.EngineCruiseControl, r.Name})
 	if err != nil {
 		return Offer{}, err
 	}
-	message := nothingToMove
-	moves := s.ReplicaMovements + s.IntraBrokerMovements
-	empty := moves+s.LeaderMovements == 0
+	message := messageNothingToMove
+	replicaMoves := summary.ReplicaMovements + summary.IntraBrokerMovements
+	empty := replicaMoves+summary.LeaderMovements == 0
 	if !empty {
 		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",
-			words.Count(moves, "replica"), words.Size((s.DataToMoveMB+s.IntraBrokerDataToMoveMB)<<20), words.Count(s.LeaderMovements, "leader"))
+			words.Count(replicaMoves, "replica"), words.Size((summary.DataToMoveMB+summary.IntraBrokerDataToMoveMB)<<20),
+			words.Count(summary.LeaderMovements, "leader"))
 	}
-	report := awaitApproval(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
+	report := markProposalReady(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
 	load, err := json.Marshal(expectedLoad(p, result.Brokers))
 	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), KeyPercent: "0"}, Empty: empty}, err
 }
 
 // expectedLoad returns the content of brokerLoad.json, with the keys that Strimzi uses: the load of each broker before and
-// after the rebalance. Cruise Control reports the load before only in a verbose response, which lists every single move. So
-// the values before come from Kafka, and are missing for what Kafka does not show, such as CPU usage.
+// after the rebalance. The "after" values come from Cruise Control. The "before" values come from Kafka, because Cruise
+// Control reports them only in a verbose response, which lists every single move. Metrics that Kafka does not report, such as
+// CPU usage, therefore have no "before" value.
 func expectedLoad(p *proposal.Proposal, loads []cruisecontrol.BrokerLoad) map[string]map[string]any {
-	after := func(value float64) any { return map[string]float64{"after": value} }
+	onlyAfter := func(value float64) any { return map[string]float64{"after": value} }
 	brokers := map[string]map[string]any{}
 	for _, b := range p.Brokers {
 		i := slices.IndexFunc(loads, func(l cruisecontrol.BrokerLoad) bool { return l.Broker == b.ID })
@@ -138,15 +146,15 @@ func expectedLoad(p *proposal.Proposal, loads []cruisecontrol.BrokerLoad) map[st
 		}
 		l := loads[i]
 		brokers[strconv.Itoa(int(b.ID))] = map[string]any{
-			"leaders":                      changed(float64(b.Before.Leaders), l.Leaders),
-			"replicas":                     changed(float64(b.Before.Replicas), l.Replicas),
-			"diskUsedMB":                   changed(float64(megabytes(b.Before.Bytes)), l.DiskMB),
-			"diskUsedPercentage":           after(l.DiskPct),
-			"cpuPercentage":                after(l.CPUPct),
-			"leaderNetworkInRateKB":        after(l.LeaderNwInRate),
-			"followerNetworkInRateKB":      after(l.FollowerNwInRate),
-			"networkOutRateKB":             after(l.NwOutRate),
-			"potentialMaxNetworkOutRateKB": after(l.PnwOutRate),
+			"leaders":                      newLoadChange(float64(b.Before.Leaders), l.Leaders),
+			"replicas":                     newLoadChange(float64(b.Before.Replicas), l.Replicas),
+			"diskUsedMB":                   newLoadChange(float64(megabytes(b.Before.Bytes)), l.DiskMB),
+			"diskUsedPercentage":           onlyAfter(l.DiskPct),
+			"cpuPercentage":                onlyAfter(l.CPUPct),
+			"leaderNetworkInRateKB":        onlyAfter(l.LeaderNwInRate),
+			"followerNetworkInRateKB":      onlyAfter(l.FollowerNwInRate),
+			"networkOutRateKB":             onlyAfter(l.NwOutRate),
+			"potentialMaxNetworkOutRateKB": onlyAfter(l.PnwOutRate),
 		}
 	}
 	return brokers

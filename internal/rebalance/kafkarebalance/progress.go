@@ -21,6 +21,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file turns the progress and the result of a rebalance into what users see: a Report, which updates the status of the
+// KafkaRebalance, and the data of the ConfigMap that status.progress names. The goal of a rebalance is the result that the
+// user asked for, such as empty brokers. Sluice checks the goal in Kafka after the reassignments have ended.
+
 // Keys of the ConfigMap with the details of a KafkaRebalance, as in Strimzi.
 const (
 	keyLoad    = "brokerLoad.json"
@@ -31,8 +35,9 @@ const (
 
 // Moving returns the status report and the ConfigMap's data for a rebalance that is moving replicas.
 func Moving(p executor.Progress) (Report, map[string]string) {
-	shown := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
-	message := fmt.Sprintf("%s of %s copied, %d of %s done", shown.Moved, words.Size(p.Bytes), p.Finished, words.Count(p.Partitions, "partition"))
+	statusProgress := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
+	message := fmt.Sprintf("%s of %s copied, %d of %s done",
+		statusProgress.Moved, words.Size(p.Bytes), p.Finished, words.Count(p.Partitions, "partition"))
 	switch {
 	case p.Note != "" && p.Partitions == 0:
 		message = p.Note
@@ -40,20 +45,20 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 		message = p.Note + ": " + message
 	}
 	if p.Rate > 0 {
-		shown.Rate = words.Size(p.Rate) + "/s"
-		message += ", " + shown.Rate
+		statusProgress.Rate = words.Size(p.Rate) + "/s"
+		message += ", " + statusProgress.Rate
 	}
-	data := map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: executorState(p)}
+	data := map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: formatExecutorState(p)}
 	if p.Left > 0 {
-		shown.TimeLeft = duration.HumanDuration(p.Left)
-		message += ", about " + shown.TimeLeft + " left"
+		statusProgress.TimeLeft = duration.HumanDuration(p.Left)
+		message += ", about " + statusProgress.TimeLeft + " left"
 		data[KeyMinutes] = strconv.Itoa(int(p.Left.Round(time.Minute).Minutes()))
 	}
 	if len(p.Waits) > 0 {
-		shown.WaitingFor = stalledFirst(p.Waits)[0].Message
+		statusProgress.WaitingFor = sortStalledFirst(p.Waits)[0].Message
 		message += "; waiting: " + Waits(p)
 	}
-	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: shown}
+	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: statusProgress}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if p.Stalled > 0 {
 		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
@@ -61,22 +66,22 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 	return report, data
 }
 
-// stalledFirst returns the waits with those of stalled copies first. Otherwise they would be hidden by the many partitions
-// that wait behind them.
-func stalledFirst(waits []executor.Wait) []executor.Wait {
-	stalled := func(w executor.Wait) bool { return w.Reason == executor.Stalled }
-	others := func(w executor.Wait) bool { return !stalled(w) }
-	return append(slices.DeleteFunc(slices.Clone(waits), others), slices.DeleteFunc(slices.Clone(waits), stalled)...)
+// sortStalledFirst returns the reasons why partitions wait, with stalled copies first. Messages show only the first few
+// reasons, so a stalled copy would otherwise be hidden by the many partitions that are queued behind it.
+func sortStalledFirst(waits []executor.Wait) []executor.Wait {
+	isStalled := func(w executor.Wait) bool { return w.Reason == executor.Stalled }
+	isNotStalled := func(w executor.Wait) bool { return !isStalled(w) }
+	return append(slices.DeleteFunc(slices.Clone(waits), isNotStalled), slices.DeleteFunc(slices.Clone(waits), isStalled)...)
 }
 
-// Waits describes what partitions wait for.
+// Waits returns a message with the first few reasons why partitions are waiting.
 func Waits(p executor.Progress) string {
-	const few = 3
+	const maxListedWaits = 3
 	var texts []string
-	for _, w := range stalledFirst(p.Waits) {
+	for _, w := range sortStalledFirst(p.Waits) {
 		texts = append(texts, w.Message)
 	}
-	return strings.Join(words.AtMost(texts, few), "; ")
+	return strings.Join(words.AtMost(texts, maxListedWaits), "; ")
 }
 
 // describeSkipped returns the end of a message that says how many partitions were skipped, or "" if none were.
@@ -101,13 +106,13 @@ func Settings(r *apiv1.KafkaRebalance) executor.Settings {
 	spec := r.Spec
 	return executor.Settings{
 		Throttle:          max(0, spec.ReplicationThrottle),
-		MovesPerBroker:    count(spec.ConcurrentPartitionMovementsPerBroker),
-		MovesWithinBroker: count(spec.ConcurrentIntraBrokerPartitionMovements),
-		LeaderMoves:       count(spec.ConcurrentLeaderMovements),
+		MovesPerBroker:    clampToCount(spec.ConcurrentPartitionMovementsPerBroker),
+		MovesWithinBroker: clampToCount(spec.ConcurrentIntraBrokerPartitionMovements),
+		LeaderMoves:       clampToCount(spec.ConcurrentLeaderMovements),
 	}
 }
 
-func count(n int64) int { return int(min(max(0, n), math.MaxInt32)) }
+func clampToCount(n int64) int { return int(min(max(0, n), math.MaxInt32)) }
 
 // Reasons for which a KafkaRebalance is not Ready after its proposal was executed.
 const (
@@ -115,20 +120,21 @@ const (
 	ReasonGoalNotMet = "GoalNotMet"
 	// ReasonGoalUnknown: whether the goal is met could not be checked.
 	ReasonGoalUnknown = "GoalUnknown"
-	// ReasonExecutionFailed: the builtin engine met something that retrying cannot fix.
+	// ReasonExecutionFailed: Sluice executed the proposal itself, and hit an error that retrying cannot fix.
 	ReasonExecutionFailed = "ExecutionFailed"
 )
 
-// ErrVerifying means that the goal is not met, but may be in some seconds.
+// ErrVerifying means that Kafka does not show the goal as met yet, but may do so in a few seconds.
 var ErrVerifying = errors.New("waiting for Kafka to show the result")
 
 // VerifyingMessage returns the status message for when the moves have ended, but Kafka does not show the goal as met yet.
 func VerifyingMessage(v goal.Verdict) string { return fmt.Sprintf("%v (%s)", ErrVerifying, v.Why) }
 
-// complete is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
-const complete = "100%"
+// movedWhenReady is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
+const movedWhenReady = "100%"
 
-// Outcome returns the report and the ConfigMap's data for a plan of a KafkaRebalance that has ended without being stopped.
+// Outcome returns the report and the ConfigMap's data for a KafkaRebalance whose proposal has run to its end or has failed.
+// For a rebalance that was stopped, see Decision.Halted.
 func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := ReportOf(result, refreshHint(r))
 	if result.State == moves.Failed && ParseSession(r.Status.SessionID).CruiseControl.URL != "" {
@@ -137,16 +143,16 @@ func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]s
 	return report, data
 }
 
-// ReportOf translates the end of a plan into a state of a KafkaRebalance. The message of a failure ends with retry, which
-// says how to try again.
-func ReportOf(result moves.Result, retry string) (report Report, data map[string]string) {
+// ReportOf translates the result of executing a proposal into a state of a KafkaRebalance. The message of a failure ends with
+// retryHint, which tells the user how to try again.
+func ReportOf(result moves.Result, retryHint string) (report Report, data map[string]string) {
 	p := result.Progress
-	v := result.Verdict
+	verdict := result.Verdict
 	switch {
 	case result.State == moves.Failed:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonExecutionFailed
-		report.Message += retry
+		report.Message += retryHint
 	case result.State == moves.Replanning && p.OutOfDate:
 		report, data = Ended(p, apiv1.RebalancePendingProposal)
 		report.Reason = ReasonOutOfDate
@@ -156,17 +162,18 @@ func ReportOf(result moves.Result, retry string) (report Report, data map[string
 	case result.State == moves.Replanning:
 		report, data = Ended(p, apiv1.RebalancePendingProposal)
 		report.Reason = ReasonGoalNotMet
-		report.Message = "a new proposal is being made for what is left: " + v.Why + describeSkipped(p)
-	case v.Answer == goal.NotMet:
+		report.Message = "a new proposal is being made for what is left: " + verdict.Why + describeSkipped(p)
+	case verdict.Answer == goal.NotMet:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalNotMet
-		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", result.Plans, v.Why, describeSkipped(p), retry)
+		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s",
+			result.Plans, verdict.Why, describeSkipped(p), retryHint)
 	default:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalUnknown
-		report.Message = "the moves have ended, but their result is not known: " + v.Why + retry
+		report.Message = "the moves have ended, but their result is not known: " + verdict.Why + retryHint
 	}
-	report.Warn(reasonResultIncomplete, v.Warnings...)
+	report.Warn(reasonResultIncomplete, verdict.Warnings...)
 	return report, data
 }
 
@@ -179,7 +186,7 @@ func refreshHint(r *apiv1.KafkaRebalance) string {
 	return "; to try again: " + annotateCommand(r, apiv1.RebalanceRefresh)
 }
 
-// annotateCommand is the command with which users approve or refresh a rebalance.
+// annotateCommand returns the kubectl command with which users approve or refresh a rebalance.
 func annotateCommand(r *apiv1.KafkaRebalance, action string) string {
 	return words.Kubectl("annotate", "kafkarebalance", []string{r.Name}, r.Namespace, apiv1.AnnotationRebalance+"="+action, "--overwrite")
 }
@@ -191,16 +198,17 @@ func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]
 	report := Report{State: state, Message: message + describeSkipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if state != apiv1.RebalanceReady {
-		return report, map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: executorState(p)}
+		return report, map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: formatExecutorState(p)}
 	}
-	report.Progress.Moved = complete
+	report.Progress.Moved = movedWhenReady
 	return report, map[string]string{KeyPercent: "100", KeyMinutes: "0"}
 }
 
-// Halted returns the report and the ConfigMap's data after the execution was stopped because d has the verb Halt.
+// Halted returns the report and the ConfigMap's data after the controller has stopped a running rebalance, as a Decision with
+// the verb Halt tells it to.
 func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := Ended(result.Progress, d.Next)
-	if result.State == moves.Abandoned { // the stop got no answer, so the progress is not known
+	if result.State == moves.Abandoned { // Kafka or Cruise Control did not answer, so the progress is not known
 		report.Progress = Waiting(r, "")
 		data = nil
 	}
@@ -227,12 +235,12 @@ func Percent(p executor.Progress) int {
 	return min(int(100*share), 99)
 }
 
-// NoProgress is the ConfigMap's data while there is no proposal.
+// NoProgress returns the ConfigMap's data for a KafkaRebalance that has no proposal.
 func NoProgress() map[string]string { return map[string]string{KeyPercent: "0"} }
 
-// executorState returns the content of executorState.json. As in Strimzi, it has the field names of Cruise Control's executor
-// state.
-func executorState(p executor.Progress) string {
+// formatExecutorState returns the content of executorState.json. As in Strimzi, it has the field names of Cruise Control's
+// executor state.
+func formatExecutorState(p executor.Progress) string {
 	state := "INTER_BROKER_REPLICA_MOVEMENT_TASK_IN_PROGRESS"
 	if p.State != executor.Running {
 		state = "NO_TASK_IN_PROGRESS"
@@ -251,11 +259,11 @@ func executorState(p executor.Progress) string {
 	return string(text)
 }
 
-// Data returns the new data of the ConfigMap. That is now, plus the brokerLoad.json from before if now has none.
-func Data(before, now map[string]string) map[string]string {
-	next := maps.Clone(now)
-	if load, isSet := before[keyLoad]; isSet && next[keyLoad] == "" {
-		next[keyLoad] = load
+// Data returns the data to write to the ConfigMap: newData, plus the brokerLoad.json of oldData if newData has none.
+func Data(oldData, newData map[string]string) map[string]string {
+	merged := maps.Clone(newData)
+	if load, isSet := oldData[keyLoad]; isSet && merged[keyLoad] == "" {
+		merged[keyLoad] = load
 	}
-	return next
+	return merged
 }

@@ -19,7 +19,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Offer is a proposal of the builtin engine or of Cruise Control, together with what is shown to the user who approves it.
+// This file describes a proposal to the user, in the status of the KafkaRebalance and in its ConfigMap. A proposal comes from
+// Cruise Control or from the builtin engine, which is Sluice's own planner. Its goal is the result that the user asked for,
+// such as empty brokers.
+
+// Offer is a proposal, together with the status and the ConfigMap data that show it to the user for approval.
 type Offer struct {
 	Proposal *proposal.Proposal
 	Report   Report
@@ -29,28 +33,30 @@ type Offer struct {
 	Empty bool
 }
 
-const nothingToMove = "nothing needs to be moved"
+const messageNothingToMove = "nothing needs to be moved"
 
 // BuiltinOffer describes a proposal of the builtin engine.
 func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) {
 	report := Summary(p, r.Spec.ReplicationThrottle)
 	var err error
-	if report.Result, err = result(r, p); err != nil {
+	if report.Result, err = optimizationResult(r, p); err != nil {
 		return Offer{}, err
 	}
-	data, err := brokerLoad(p)
-	return Offer{Proposal: p, Report: awaitApproval(r, report, estimatedDuration(p, r.Spec.ReplicationThrottle)), Data: data, Empty: len(p.Steps) == 0}, err
+	data, err := brokerLoadData(p)
+	return Offer{Proposal: p, Report: markProposalReady(r, report, estimatedDuration(p, r.Spec.ReplicationThrottle)),
+		Data: data, Empty: len(p.Steps) == 0}, err
 }
 
 // Summary says what a proposal of the builtin engine copies, and warns of its drawbacks and of the parts of the request that
 // it cannot fulfill.
 func Summary(p *proposal.Proposal, throttle int64) Report {
-	report := Report{Message: nothingToMove}
-	unreached := Obstacles(p)
-	report.Warn(reasonIncomplete, unreached...)
+	report := Report{Message: messageNothingToMove}
+	obstacles := Obstacles(p)
+	report.Warn(reasonProposalIncomplete, obstacles...)
 	drawbacks := p.Warnings()
-	if left := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !left.None() {
-		drawbacks = append(drawbacks, fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &left))
+	if leftovers := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !leftovers.None() {
+		drawbacks = append(drawbacks,
+			fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &leftovers))
 	}
 	report.Warn(reasonDrawbacks, drawbacks...)
 	switch {
@@ -58,7 +64,7 @@ func Summary(p *proposal.Proposal, throttle int64) Report {
 		report.Message = fmt.Sprintf("the leadership of %s will change, and nothing will be copied", words.Count(len(p.Steps), "partition"))
 	case len(p.Steps) > 0:
 		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", describeCopies(p), estimatedDuration(p, throttle), words.Size(EffectiveRate(throttle)))
-	case len(unreached) > 0:
+	case len(obstacles) > 0:
 		report.Message = "nothing can be moved"
 	}
 	report.Message += trafficSummary(p)
@@ -69,7 +75,7 @@ func movesReplicas(s proposal.Step) bool {
 	return len(s.LogDirs) > 0 || len(brokerids.Without(s.From, s.To))+len(brokerids.Without(s.To, s.From)) > 0
 }
 
-// Announcement describes a proposal that starts without an approval.
+// Announcement returns the message for a proposal that starts without an approval: its warnings, and how much it copies.
 func Announcement(p *proposal.Proposal, wantsTraffic bool) string {
 	sentences := p.Warnings()
 	if wantsTraffic && p.Traffic == nil {
@@ -85,7 +91,9 @@ func describeCopies(p *proposal.Proposal) string {
 
 // Obstacles returns the reasons why a proposal falls short of the request: partitions that it cannot change, and brokers for
 // which it misses the goal.
-func Obstacles(p *proposal.Proposal) []string { return append(describeLeftOut(p), describeUnmet(p)...) }
+func Obstacles(p *proposal.Proposal) []string {
+	return append(describeLeftOutPartitions(p), describeUnmetBrokers(p)...)
+}
 
 func estimatedDuration(p *proposal.Proposal, throttle int64) string {
 	return duration.HumanDuration(p.Duration(EffectiveRate(throttle)))
@@ -97,7 +105,8 @@ func (r Report) Replanned() Report {
 	return r
 }
 
-// WithVerdict updates an Empty offer with the result of checking its goal. EmptyProposalReport lists the cases.
+// WithVerdict updates an offer that moves nothing with v, which says whether Kafka already meets the goal. EmptyProposalReport
+// lists the cases.
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
 	o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r))
 	if o.Report.State == apiv1.RebalanceReady {
@@ -107,37 +116,36 @@ func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning
 	return o
 }
 
-// EmptyProposalReport adds the result of checking the goal to the report of a proposal that moves nothing:
+// EmptyProposalReport completes the report of a proposal that moves nothing. v says whether Kafka already meets the goal.
+// isReplanning says whether the proposal follows an earlier one that the user has approved for the same request.
 //
-//   - If the goal is not met or not known, the state is NotReady, and the message ends with retry, which says how to try
-//     again.
-//   - If the goal is met and isReplanning is set, the state is Ready. The user has already approved an earlier proposal for
-//     the same request.
+//   - If the goal is not met or not known, the state is NotReady, and the message ends with retryHint.
+//   - If the goal is met and isReplanning is set, the state is Ready, without another approval.
 //   - Otherwise the state stays as it is, so the proposal can be approved as usual.
-func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, isReplanning bool, retry string) Report {
+func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, isReplanning bool, retryHint string) Report {
 	switch {
 	case v.Answer != goal.Met:
 		report.State = apiv1.RebalanceNotReady
 		report.Progress = &apiv1.RebalanceProgress{}
 		report.Reason = ReasonGoalNotMet
-		report.Message = explainUnmetGoal(p, v) + retry
+		report.Message = explainUnmetGoal(p, v) + retryHint
 		if v.Answer == goal.Unknown {
 			report.Reason = ReasonGoalUnknown
 		}
 	case isReplanning:
 		report.State = apiv1.RebalanceReady
-		report.Progress = &apiv1.RebalanceProgress{Moved: complete}
+		report.Progress = &apiv1.RebalanceProgress{Moved: movedWhenReady}
 		report.Message = "the goal is met without another proposal"
 	}
 	report.Warn(reasonResultIncomplete, v.Warnings...)
 	return report
 }
 
-// explainUnmetGoal says what is left, and what keeps a proposal from moving it.
+// explainUnmetGoal says which part of the goal is not met, and why the proposal can do nothing about that.
 func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
-	causes := describeLeftOut(p)
+	causes := describeLeftOutPartitions(p)
 	if p.Operation.Mode != placement.Relieve { // in the mode Relieve, v.Why already names the full disks
-		causes = append(causes, describeUnmet(p)...)
+		causes = append(causes, describeUnmetBrokers(p)...)
 	}
 	switch {
 	case len(p.LeftOut) > 0:
@@ -148,7 +156,7 @@ func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
 	return strings.Join(slices.Insert(causes, 0, v.Why), "; ")
 }
 
-func awaitApproval(r *apiv1.KafkaRebalance, report Report, timeLeft string) Report {
+func markProposalReady(r *apiv1.KafkaRebalance, report Report, timeLeft string) Report {
 	report.State = apiv1.RebalanceProposalReady
 	report.Progress = &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: timeLeft}
 	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
@@ -167,11 +175,11 @@ func EffectiveRate(throttle int64) int64 {
 	return executor.MaxRate
 }
 
-// reasonIncomplete warns that the proposal does not reach everything that was requested.
-const reasonIncomplete = "ProposalIncomplete"
+// reasonProposalIncomplete warns that the proposal does not reach everything that was requested.
+const reasonProposalIncomplete = "ProposalIncomplete"
 
-// describeLeftOut says which partitions a proposal cannot change, with an example.
-func describeLeftOut(p *proposal.Proposal) []string {
+// describeLeftOutPartitions says which partitions a proposal cannot change, with an example.
+func describeLeftOutPartitions(p *proposal.Proposal) []string {
 	if len(p.LeftOut) == 0 {
 		return nil
 	}
@@ -179,8 +187,8 @@ func describeLeftOut(p *proposal.Proposal) []string {
 	return []string{fmt.Sprintf("%s cannot be changed as requested, such as %s-%d: %s", words.Count(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why)}
 }
 
-// describeUnmet says for which brokers a proposal does not reach its goal, with an example.
-func describeUnmet(p *proposal.Proposal) (texts []string) {
+// describeUnmetBrokers says for which brokers a proposal does not reach its goal, with an example.
+func describeUnmetBrokers(p *proposal.Proposal) (texts []string) {
 	brokers := map[int32]bool{} // a broker has an entry for each of its full disks
 	for _, u := range p.Unmet {
 		brokers[u.Broker] = true
@@ -194,24 +202,24 @@ func describeUnmet(p *proposal.Proposal) (texts []string) {
 	return texts
 }
 
-// result returns status.optimizationResult for a proposal of the builtin engine. It uses the field names of Cruise Control,
-// and adds the proposal as readable text.
-func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSON, error) {
-	var moves, leaders, within int
-	var bytesWithin int64
+// optimizationResult returns status.optimizationResult for a proposal of the builtin engine. It uses the field names of Cruise
+// Control, and adds the proposal as readable text.
+func optimizationResult(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSON, error) {
+	var replicaMoves, leaderMoves, intraBrokerMoves int
+	var intraBrokerBytes int64
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		for _, id := range s.To {
 			switch {
 			case !slices.Contains(s.From, id):
-				moves++
+				replicaMoves++
 			case s.LogDirs[id] != "":
-				within++
-				bytesWithin += s.Bytes
+				intraBrokerMoves++
+				intraBrokerBytes += s.Bytes
 			}
 		}
 		if s.From[0] != s.To[0] {
-			leaders++
+			leaderMoves++
 		}
 	}
 	var text strings.Builder
@@ -220,11 +228,11 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 	}
 	fields := map[string]any{
 		"engine":                         apiv1.EngineBuiltin,
-		"numReplicaMovements":            moves,
-		"numLeaderMovements":             leaders,
-		"numIntraBrokerReplicaMovements": within,
+		"numReplicaMovements":            replicaMoves,
+		"numLeaderMovements":             leaderMoves,
+		"numIntraBrokerReplicaMovements": intraBrokerMoves,
 		"dataToMoveMB":                   megabytes(p.Bytes()),
-		"intraBrokerDataToMoveMB":        megabytes(bytesWithin),
+		"intraBrokerDataToMoveMB":        megabytes(intraBrokerBytes),
 		"afterBeforeLoadConfigMap":       r.Name,
 		"proposal":                       strings.Split(strings.TrimRight(text.String(), "\n"), "\n"),
 	}
@@ -237,24 +245,25 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 
 func megabytes(bytes int64) int64 { return bytes >> 20 }
 
-// brokerLoad is the ConfigMap's data for a proposal.
-func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
-	brokers := map[string]map[string]change{}
+// brokerLoadData returns the ConfigMap's data for a new proposal: the load of each broker before and after, and 0% progress.
+func brokerLoadData(p *proposal.Proposal) (map[string]string, error) {
+	brokers := map[string]map[string]loadChange{}
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		load := map[string]change{
-			"leaders":    changed(float64(b.Before.Leaders), float64(b.After.Leaders)),
-			"replicas":   changed(float64(b.Before.Replicas), float64(b.After.Replicas)),
-			"diskUsedMB": changed(float64(megabytes(b.Before.Bytes)), float64(megabytes(b.After.Bytes))),
+		load := map[string]loadChange{
+			"leaders":    newLoadChange(float64(b.Before.Leaders), float64(b.After.Leaders)),
+			"replicas":   newLoadChange(float64(b.Before.Replicas), float64(b.After.Replicas)),
+			"diskUsedMB": newLoadChange(float64(megabytes(b.Before.Bytes)), float64(megabytes(b.After.Bytes))),
 		}
 		if b.Capacity > 0 {
-			load["diskUsedPercentage"] = changed(100*float64(b.Before.Bytes)/float64(b.Capacity), 100*float64(b.After.Bytes)/float64(b.Capacity))
+			load["diskUsedPercentage"] = newLoadChange(100*float64(b.Before.Bytes)/float64(b.Capacity),
+				100*float64(b.After.Bytes)/float64(b.Capacity))
 		}
 		if before, after := b.Before.Traffic, b.After.Traffic; p.Traffic != nil {
 			const kib = 1 << 10
-			load["leaderNetworkInRateKB"] = changed(before.LeaderIn/kib, after.LeaderIn/kib)
-			load["followerNetworkInRateKB"] = changed((before.In-before.LeaderIn)/kib, (after.In-after.LeaderIn)/kib)
-			load["networkOutRateKB"] = changed(before.Out/kib, after.Out/kib)
+			load["leaderNetworkInRateKB"] = newLoadChange(before.LeaderIn/kib, after.LeaderIn/kib)
+			load["followerNetworkInRateKB"] = newLoadChange((before.In-before.LeaderIn)/kib, (after.In-after.LeaderIn)/kib)
+			load["networkOutRateKB"] = newLoadChange(before.Out/kib, after.Out/kib)
 		}
 		brokers[strconv.Itoa(int(b.ID))] = load
 	}
@@ -265,11 +274,13 @@ func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
 	return map[string]string{keyLoad: string(text), KeyPercent: "0"}, nil
 }
 
-// change is a value before and after the rebalance, in the format of Strimzi's brokerLoad.json.
-type change struct {
+// loadChange is a value before and after the rebalance, in the format of Strimzi's brokerLoad.json.
+type loadChange struct {
 	Before float64 `json:"before"`
 	After  float64 `json:"after"`
 	Diff   float64 `json:"diff"`
 }
 
-func changed(before, after float64) change { return change{before, after, after - before} }
+func newLoadChange(before, after float64) loadChange {
+	return loadChange{before, after, after - before}
+}

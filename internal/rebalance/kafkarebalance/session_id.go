@@ -11,41 +11,45 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
-// Session is the content of status.sessionId of a KafkaRebalance. It says where the proposal is stored, what it was made for,
-// and what its hash is. The proposal itself is in ConfigMaps, which users who may write to the namespace can change. They
-// cannot change the status, so the hash in it shows whether the proposal was tampered with.
+// Session is the decoded status.sessionId of a KafkaRebalance. Sluice uses that field to record where the proposal is stored,
+// which Kafka and spec it was made for, and its hash.
+//
+// The proposal itself is stored in ConfigMaps, which anyone with write access to the namespace can edit. Such users cannot
+// edit the status, so the hash in the status shows whether the proposal was tampered with.
 type Session struct {
-	// Kafka whose replicas the proposal moves.
+	// Kafka is the name of the Kafka whose replicas the proposal moves.
 	Kafka string
-	// Request is the Digest of the spec for which the proposal was made.
+	// Request is the hash of the spec for which the proposal was made, as the function Digest computes it.
 	Request string
 	// Plan locates the stored proposal. Its Count is zero if no proposal is stored.
 	Plan Plan
-	// CruiseControl is the Cruise Control that made the proposal. It also executes the proposal, even if the Kafka selects
-	// another engine later. It is zero for the builtin engine.
+	// CruiseControl is the address of the Cruise Control that made the proposal, or zero if Sluice made it. The same Cruise
+	// Control executes the proposal, even if the settings of the Kafka change in between.
 	CruiseControl cruisecontrol.Location
 }
 
-// String encodes the session for status.sessionId. ParseSession decodes it.
+// String encodes the session for status.sessionId as "<kafka>/<digest>/<first>+<count>/<hash>", followed by the URL and the
+// Secret of Cruise Control, if any. ParseSession decodes it.
 func (s Session) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s/%s/%s %s %s", s.Kafka, s.Request, s.Plan, s.CruiseControl.URL, s.CruiseControl.Secret))
 }
 
-var sessionForm = regexp.MustCompile(`^([a-z0-9.-]+)/([0-9a-f]{16})/` + planForm)
+var sessionIDRegexp = regexp.MustCompile(`^([a-z0-9.-]+)/([0-9a-f]{16})/` + planPattern)
 
 // ParseSession decodes what Session.String has written. It returns the zero value for other session IDs, such as Strimzi's.
 func ParseSession(text string) Session {
 	text, engine, _ := strings.Cut(text, " ")
 	url, secret, _ := strings.Cut(engine, " ")
-	m := sessionForm.FindStringSubmatch(text)
+	m := sessionIDRegexp.FindStringSubmatch(text)
 	if m == nil {
 		return Session{}
 	}
-	return Session{Kafka: m[1], Request: m[2], Plan: planOf(m), CruiseControl: cruisecontrol.Location{URL: url, Secret: secret}}
+	return Session{Kafka: m[1], Request: m[2], Plan: planFromMatch(m), CruiseControl: cruisecontrol.Location{URL: url, Secret: secret}}
 }
 
 // KafkaOf returns the name of the Kafka that a KafkaRebalance applies to. That is normally the value of its label
-// strimzi.io/cluster. While it may have replicas in flight, it is the Kafka of its proposal, even if the label has changed.
+// strimzi.io/cluster. While the KafkaRebalance has Sluice's finalizer, reassignments may be in flight. KafkaOf then returns
+// the Kafka that the proposal was made for, even if the label has changed.
 func KafkaOf(r *apiv1.KafkaRebalance) string {
 	if s := ParseSession(r.Status.SessionID); s.Kafka != "" && hasFinalizer(r) {
 		return s.Kafka
@@ -53,7 +57,7 @@ func KafkaOf(r *apiv1.KafkaRebalance) string {
 	return r.Labels[apiv1.LabelCluster]
 }
 
-// Plan is the location of a stored proposal.
+// Plan identifies a stored proposal by its ConfigMaps and its hash. It does not contain the proposal.
 type Plan struct {
 	// First and Count select the ConfigMaps that hold the proposal. They are numbered from First to First+Count-1.
 	First, Count int
@@ -64,15 +68,15 @@ type Plan struct {
 // String encodes the location. ParsePlan decodes it.
 func (p Plan) String() string { return fmt.Sprintf("%d+%d/%s", p.First, p.Count, p.Hash) }
 
-const planForm = `([0-9]{1,9})\+([0-9]{1,2})/([0-9a-f]{64})?$`
+const planPattern = `([0-9]{1,9})\+([0-9]{1,2})/([0-9a-f]{64})?$`
 
-var wholePlan = regexp.MustCompile("^" + planForm)
+var planRegexp = regexp.MustCompile("^" + planPattern)
 
 // ParsePlan returns the zero value for an invalid string.
-func ParsePlan(text string) Plan { return planOf(wholePlan.FindStringSubmatch(text)) }
+func ParsePlan(text string) Plan { return planFromMatch(planRegexp.FindStringSubmatch(text)) }
 
-// planOf builds a Plan from the last three groups of a regular expression match, which are those of planForm.
-func planOf(m []string) Plan {
+// planFromMatch builds a Plan from the last three groups of a regular expression match, which are those of planPattern.
+func planFromMatch(m []string) Plan {
 	if m == nil {
 		return Plan{}
 	}
@@ -82,7 +86,7 @@ func planOf(m []string) Plan {
 	return Plan{First: first, Count: count, Hash: m[2]}
 }
 
-// Next returns the location for the next proposal, without a Count.
+// Next returns where to store the next proposal: in the ConfigMaps that follow those of p. Count and Hash are not set.
 func (p Plan) Next() Plan { return Plan{First: p.First + p.Count} }
 
 // ID returns the ID by which users approve the proposal. It depends on the hash of the stored bytes, which include the time
@@ -92,5 +96,5 @@ func (p Plan) ID() string {
 	return fmt.Sprintf("p-%x", sum[:8])
 }
 
-// IsPlan reports whether ParsePlan can read a string.
-func IsPlan(text string) bool { return wholePlan.MatchString(text) }
+// IsPlan reports whether text has the format that Plan.String writes.
+func IsPlan(text string) bool { return planRegexp.MatchString(text) }

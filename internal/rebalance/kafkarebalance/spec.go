@@ -14,18 +14,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Operation returns the requested operation. The error says what is wrong with the spec. It also fails if ctx ends while the
-// topics are matched against spec.excludedTopics, which can take long.
+// Operation translates the spec and the annotations of a KafkaRebalance into the input for Sluice's planner. The error says
+// what is wrong with them. Operation also fails if ctx ends while the topics are matched against spec.excludedTopics, which
+// can take long.
 func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) (placement.Operation, error) {
 	op, err := modeOperation(r)
 	if err != nil {
 		return op, err
 	}
-	leaders, err := LeadersOnly(r, false)
+	leadersOnly, err := LeadersOnly(r, false)
 	if err != nil {
 		return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
 	}
-	if leaders {
+	if leadersOnly {
 		op.Mode = placement.Leaders
 	}
 	if text, isSet := r.Annotations[apiv1.AnnotationBalance]; isSet {
@@ -39,7 +40,7 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 
 // modeOperation returns the part of the operation that depends on spec.mode.
 func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) {
-	op.Mode = placement.Mode(mode(r))
+	op.Mode = placement.Mode(specMode(r))
 	switch op.Mode {
 	case placement.Full:
 		if r.Spec.RebalanceDisk {
@@ -53,11 +54,11 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 			}
 		}
 	case placement.AddBrokers, placement.RemoveBrokers:
-		op.Brokers, err = brokerIDs(r.Spec.Brokers)
+		op.Brokers, err = parseSpecBrokers(r.Spec.Brokers)
 	case placement.RemoveDisks:
-		op.Disks, err = disks(r.Spec.MoveReplicasOffVolumes)
+		op.Disks, err = logDirsOfVolumes(r.Spec.MoveReplicasOffVolumes)
 	default:
-		err = unknownMode(r)
+		err = unknownModeError(r)
 	}
 	return op, err
 }
@@ -82,28 +83,28 @@ func isAutomatic(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance)
 }
 
-func unknownMode(r *apiv1.KafkaRebalance) error {
+func unknownModeError(r *apiv1.KafkaRebalance) error {
 	return fmt.Errorf("spec.mode: %.20q is unknown; write %s, %s, %s or %s", r.Spec.Mode,
 		apiv1.ModeFull, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeRemoveDisks)
 }
 
-func mode(r *apiv1.KafkaRebalance) string {
+func specMode(r *apiv1.KafkaRebalance) string {
 	if r.Spec.Mode == "" {
 		return apiv1.ModeFull
 	}
 	return r.Spec.Mode
 }
 
-// maxListed limits the brokers and volumes of one KafkaRebalance: the proposal describes each, and has to fit
-// into the status.
-const maxListed = 1000
+// maxBrokersOrVolumes is how many brokers or volumes one KafkaRebalance may list. The proposal describes each of them, and has
+// to fit into the status.
+const maxBrokersOrVolumes = 1000
 
-func brokerIDs(ids []int64) ([]int32, error) {
+func parseSpecBrokers(ids []int64) ([]int32, error) {
 	if len(ids) == 0 {
 		return nil, errors.New("spec.brokers: this mode needs brokers; list their IDs, as in [3, 4]")
 	}
-	if len(ids) > maxListed {
-		return nil, fmt.Errorf("spec.brokers: %d are too many; list %d at most", len(ids), maxListed)
+	if len(ids) > maxBrokersOrVolumes {
+		return nil, fmt.Errorf("spec.brokers: %d are too many; list %d at most", len(ids), maxBrokersOrVolumes)
 	}
 	out := make([]int32, 0, len(ids))
 	for _, id := range ids {
@@ -116,22 +117,22 @@ func brokerIDs(ids []int64) ([]int32, error) {
 	return slices.Compact(out), nil
 }
 
-func excludedTopics(ctx context.Context, text string, snapshot *proposal.Snapshot) ([]string, error) {
-	if text == "" {
+func excludedTopics(ctx context.Context, pattern string, snapshot *proposal.Snapshot) ([]string, error) {
+	if pattern == "" {
 		return nil, nil
 	}
-	matches, err := placement.ParseTopics(text)
+	matches, err := placement.ParseTopics(pattern)
 	if err != nil {
 		return nil, fmt.Errorf("spec.excludedTopics: %w", err)
 	}
 	var topics []string
-	last := ""
+	previousTopic := ""
 	for i := range snapshot.Partitions {
 		topic := snapshot.Partitions[i].Topic
-		if topic == last {
+		if topic == previousTopic {
 			continue
 		}
-		last = topic
+		previousTopic = topic
 		if ctx.Err() != nil {
 			return nil, errors.New("spec.excludedTopics: matching the names of the topics takes too long; write a simpler expression")
 		}
@@ -142,13 +143,13 @@ func excludedTopics(ctx context.Context, text string, snapshot *proposal.Snapsho
 	return topics, nil
 }
 
-func disks(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {
+func logDirsOfVolumes(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {
 	out := map[int32][]string{}
-	listed := 0
+	volumeCount := 0
 	for _, v := range volumes {
-		listed += len(v.VolumeIDs)
-		if listed > maxListed {
-			return nil, fmt.Errorf("spec.moveReplicasOffVolumes: these are too many volumes; list %d at most", maxListed)
+		volumeCount += len(v.VolumeIDs)
+		if volumeCount > maxBrokersOrVolumes {
+			return nil, fmt.Errorf("spec.moveReplicasOffVolumes: these are too many volumes; list %d at most", maxBrokersOrVolumes)
 		}
 		if v.BrokerID == nil || *v.BrokerID < 0 || *v.BrokerID > math.MaxInt32 || len(v.VolumeIDs) == 0 {
 			return nil, errors.New("spec.moveReplicasOffVolumes: each entry needs a broker and its volumes, as in {brokerId: 0, volumeIds: [1]}")
@@ -166,37 +167,40 @@ func disks(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {
 	return out, nil
 }
 
-// EmptiedDirs returns the log directories, by broker, that a KafkaRebalance is emptying. There are none before
-// it has begun, or after it has ended: just creating a KafkaRebalance does not keep replicas off a directory.
+// EmptiedDirs returns the log directories, by broker, that a KafkaRebalance is emptying at the moment. It returns nil before
+// the rebalance has begun and after it has ended, so merely creating a KafkaRebalance does not keep new replicas off a
+// directory.
 func EmptiedDirs(r *apiv1.KafkaRebalance) map[int32][]string {
-	if mode(r) != apiv1.ModeRemoveDisks || r.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: r}).Verb != Move {
+	if specMode(r) != apiv1.ModeRemoveDisks || r.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: r}).Verb != Move {
 		return nil
 	}
-	dirs, err := disks(r.Spec.MoveReplicasOffVolumes)
+	dirs, err := logDirsOfVolumes(r.Spec.MoveReplicasOffVolumes)
 	if err != nil {
 		return nil // an invalid spec gets no proposal, so nothing is being emptied
 	}
 	return dirs
 }
 
-const reasonIgnored = "IgnoredFields"
+const reasonIgnoredFields = "IgnoredFields"
 
-// ignoredFieldWarnings returns a warning, keyed by its reason, that lists the fields and annotations that have no effect with
-// the engine that made the proposal: the builtin engine or Cruise Control.
+// ignoredFieldWarnings returns a warning, keyed by its reason, that lists the fields and annotations that are set but have no
+// effect. That depends on the engine that made the proposal: Sluice's builtin planner or Cruise Control. The Session, which is
+// the decoded status.sessionId, records the engine.
 func ignoredFieldWarnings(r *apiv1.KafkaRebalance, s Session) map[string]string {
 	builtin := s.CruiseControl.URL == ""
-	disks := !builtin && mode(r) == apiv1.ModeRemoveDisks
-	noGoals := builtin || disks
+	cruiseControlEmptiesDisks := !builtin && specMode(r) == apiv1.ModeRemoveDisks
+	ignoresGoals := builtin || cruiseControlEmptiesDisks
 	var names []string
 	for _, f := range []struct {
 		name         string
 		set, ignored bool
 	}{
-		{"spec.goals", len(r.Spec.Goals) > 0, noGoals},
-		{"spec.skipHardGoalCheck", r.Spec.SkipHardGoalCheck, noGoals},
-		{"spec.replicaMovementStrategies", len(r.Spec.ReplicaMovementStrategies) > 0, noGoals},
-		{"spec.replicationThrottle", r.Spec.ReplicationThrottle > 0, disks},
-		{"spec.concurrentIntraBrokerPartitionMovements", r.Spec.ConcurrentIntraBrokerPartitionMovements > 0, disks},
+		{"spec.goals", len(r.Spec.Goals) > 0, ignoresGoals},
+		{"spec.skipHardGoalCheck", r.Spec.SkipHardGoalCheck, ignoresGoals},
+		{"spec.replicaMovementStrategies", len(r.Spec.ReplicaMovementStrategies) > 0, ignoresGoals},
+		{"spec.replicationThrottle", r.Spec.ReplicationThrottle > 0, cruiseControlEmptiesDisks},
+		{"spec.concurrentIntraBrokerPartitionMovements",
+			r.Spec.ConcurrentIntraBrokerPartitionMovements > 0, cruiseControlEmptiesDisks},
 		{"annotation " + apiv1.AnnotationBalance, r.Annotations[apiv1.AnnotationBalance] != "", !builtin},
 		{"annotation " + apiv1.AnnotationTraffic, r.Annotations[apiv1.AnnotationTraffic] != "", !builtin},
 	} {
@@ -207,9 +211,9 @@ func ignoredFieldWarnings(r *apiv1.KafkaRebalance, s Session) map[string]string 
 	if len(names) == 0 || s.Kafka == "" { // no engine has been chosen yet
 		return map[string]string{}
 	}
-	why := fmt.Sprintf("Cruise Control does not support it in mode %.20s", mode(r))
+	why := fmt.Sprintf("Cruise Control does not support it in mode %.20s", specMode(r))
 	if builtin {
 		why = "Sluice moves the replicas of this cluster and not Cruise Control"
 	}
-	return map[string]string{reasonIgnored: fmt.Sprintf("%s: ignored, because %s; remove it", strings.Join(names, ", "), why)}
+	return map[string]string{reasonIgnoredFields: fmt.Sprintf("%s: ignored, because %s; remove it", strings.Join(names, ", "), why)}
 }

@@ -12,14 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
-// Decide is the state machine of a KafkaRebalance: it returns what the controller has to do next. A KafkaRebalance has
-// Sluice's finalizer for as long as it may have replicas in flight. An action is a value of the annotation
-// strimzi.io/rebalance: approve, refresh or stop.
+// Decide is the state machine of a KafkaRebalance: it returns what the controller has to do next.
+//
+// A KafkaRebalance has Sluice's finalizer for as long as it may have reassignments in flight. In this file, "action" means the
+// value that a user gives the annotation strimzi.io/rebalance: approve, refresh or stop.
 func Decide(in Input) Decision {
 	r := in.Rebalance
 	switch {
 	case in.Cluster != Ours:
-		return decideWithoutCluster(in)
+		return decideForUnmanagedCluster(in)
 	case r.State() == apiv1.RebalanceRebalancing && (hasFinalizer(r) || r.DeletionTimestamp == nil):
 		return unlessClusterPaused(in, decideWhileMoving(r))
 	case hasFinalizer(r):
@@ -37,13 +38,13 @@ type Decision struct {
 	Verb Verb
 	// Next is the state to enter afterward. It is empty if there is no such state, as for a resource that is being deleted.
 	Next apiv1.RebalanceState
-	// RemovesAction reports that the annotation strimzi.io/rebalance has been processed, and is removed.
+	// RemovesAction tells the controller to remove the annotation strimzi.io/rebalance, because it has been processed.
 	RemovesAction bool
 	// Rejected says why the action in strimzi.io/rebalance has no effect in the current state; empty if it is accepted.
 	Rejected string
-	// PausedBy says why an approved proposal does not start.
+	// PausedBy is the warning for an approved proposal that does not start because its Kafka is paused.
 	PausedBy string
-	// Reason for the state, in CamelCase; it may be empty.
+	// Reason is the CamelCase reason for the condition of the next state. It may be empty.
 	Reason string
 	// Why explains the decision, for the status and the log.
 	Why string
@@ -54,9 +55,9 @@ type Verb string
 
 // Values of Verb.
 const (
-	// Leave it alone, and write nothing.
+	// Leave means to leave the KafkaRebalance alone, and to write nothing.
 	Leave Verb = "Leave"
-	// Enter another state, or stay in this one until the user acts.
+	// Enter writes the state Decision.Next. That may be the current state, if the KafkaRebalance has to wait.
 	Enter Verb = "Enter"
 	// Propose makes and stores a proposal.
 	Propose Verb = "Propose"
@@ -64,19 +65,20 @@ const (
 	Move Verb = "Move"
 	// Halt stops the execution, then enters the next state.
 	Halt Verb = "Halt"
-	// Release removes the finalizer without asking Kafka.
+	// Release removes the finalizer without stopping or checking anything in Kafka.
 	Release Verb = "Release"
 )
 
-// Input is what is known of a KafkaRebalance.
+// Input is a KafkaRebalance, together with what Decide needs to know about its Kafka.
 type Input struct {
 	Rebalance *apiv1.KafkaRebalance
 	Cluster   Cluster
-	// Missing says what is wrong if the Cluster is Missing.
+	// Missing is the message for the user if Cluster has the value Missing.
 	Missing string
 	// ClusterPaused reports that the reconciliation of the Kafka is paused.
 	ClusterPaused bool
-	// CruiseControl is the Cruise Control that the Kafka selects now; zero for the builtin engine.
+	// CruiseControl is the address of the Cruise Control that the Kafka selects. It is zero if the Kafka uses the builtin
+	// engine, in which Sluice plans and moves replicas itself.
 	CruiseControl cruisecontrol.Location
 }
 
@@ -85,14 +87,15 @@ type Cluster int
 
 // Values of Cluster.
 const (
-	// Ours is run by Sluice.
+	// Ours: Sluice runs the cluster.
 	Ours Cluster = iota
-	// Foreign is run by another operator, which handles the KafkaRebalance, too.
+	// Foreign: another operator runs the cluster, and also handles the KafkaRebalance.
 	Foreign
 	// Missing: the Kafka does not exist or is being deleted, and no other operator is there to
 	// report that.
 	Missing
-	// TakenBack is no longer run by Sluice, and not by another operator yet.
+	// TakenBack: Sluice has started the rebalance, but the user has since disabled Sluice for the cluster. No other operator
+	// runs the cluster yet.
 	TakenBack
 )
 
@@ -108,7 +111,7 @@ const (
 	ReasonRecordUnreadable = "RecordUnreadable"
 )
 
-func decideWithoutCluster(in Input) Decision {
+func decideForUnmanagedCluster(in Input) Decision {
 	r := in.Rebalance
 	switch {
 	case in.Cluster == TakenBack && r.State() == apiv1.RebalanceRebalancing:
@@ -119,7 +122,7 @@ func decideWithoutCluster(in Input) Decision {
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
 	case hasFinalizer(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || staysEnded(r):
+	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || remainsInFinalState(r):
 		return Decision{Verb: Leave, Why: "Sluice does not run its cluster"}
 	}
 	return Decision{Verb: Enter, Next: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.Missing}
@@ -141,7 +144,7 @@ func decideWhileMoving(r *apiv1.KafkaRebalance) Decision {
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, RemovesAction: true, Why: "a new proposal was requested"}
 	case ParseSession(r.Status.SessionID).Plan.Count == 0:
 		return Decision{Verb: Release, Next: apiv1.RebalancePendingProposal, Reason: ReasonProposalLost, Why: "it was run by another operator"}
-	case specChanged(r):
+	case hasSpecChanged(r):
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Why: "its specification has changed"}
 	}
 	d := Decision{Verb: Move, Next: apiv1.RebalanceReady}
@@ -159,24 +162,25 @@ func decideWhileIdle(in Input) Decision {
 		d := Decision{Verb: Propose, Next: apiv1.RebalanceProposalReady}
 		return d.discardAction(r, state, apiv1.RebalanceRefresh)
 	}
-	if needsProposal(r) || engineChanged(in) {
-		acted := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh
-		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal, RemovesAction: acted, Why: "a proposal is being made"}
+	if needsProposal(r) || hasEngineChanged(in) {
+		refreshRequested := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh
+		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal,
+			RemovesAction: refreshRequested, Why: "a proposal is being made"}
 	}
 	approved := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
 	if state == apiv1.RebalanceProposalReady && (approved || r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true") {
 		return Decision{Verb: Move, Next: apiv1.RebalanceReady, RemovesAction: approved, Why: "it was approved"}
 	}
-	done := ""
+	completedAction := ""
 	if state == apiv1.RebalanceStopped {
-		done = apiv1.RebalanceStop
+		completedAction = apiv1.RebalanceStop
 	}
-	return enter(state, "").discardAction(r, state, done)
+	return enterState(state, "").discardAction(r, state, completedAction)
 }
 
 // needsProposal reports whether there is no proposal, or another one was requested.
 func needsProposal(r *apiv1.KafkaRebalance) bool {
-	if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh || specChanged(r) {
+	if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh || hasSpecChanged(r) {
 		return true
 	}
 	switch r.State() {
@@ -185,31 +189,32 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 	case apiv1.RebalanceProposalReady:
 		return ParseSession(r.Status.SessionID).Plan.Count == 0
 	case apiv1.RebalanceNotReady:
-		return reasonOf(r) == ReasonClusterMissing
+		return stateReason(r) == ReasonClusterMissing
 	}
 	return false
 }
 
-// hasEnded reports whether a KafkaRebalance is in a final state, from which only a refresh or an edit may start it again.
-// Such a state must not be replaced by a temporary one, such as ReconciliationPaused. The rebalance would start over
-// afterward, and empty brokers that may be in use again.
+// hasEnded reports whether a KafkaRebalance is in a final state, from which only a refresh or an edit may start it again. A
+// final state must not be replaced by a temporary one, such as ReconciliationPaused. When the pause ended, the rebalance would
+// start over, and might empty brokers that are in use again.
 func hasEnded(r *apiv1.KafkaRebalance) bool {
 	state := r.State()
-	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped || state == apiv1.RebalanceNotReady && reasonOf(r) != ReasonClusterMissing
+	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped ||
+		state == apiv1.RebalanceNotReady && stateReason(r) != ReasonClusterMissing
 }
 
-func staysEnded(r *apiv1.KafkaRebalance) bool { return hasEnded(r) && !needsProposal(r) }
+func remainsInFinalState(r *apiv1.KafkaRebalance) bool { return hasEnded(r) && !needsProposal(r) }
 
-func enter(state apiv1.RebalanceState, why string) Decision {
+func enterState(state apiv1.RebalanceState, why string) Decision {
 	return Decision{Verb: Enter, Next: state, Why: why}
 }
 
-// hasFinalizer reports whether a KafkaRebalance may have replicas in flight.
+// hasFinalizer reports whether a KafkaRebalance has Sluice's finalizer, which means that reassignments may be in flight.
 func hasFinalizer(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerRebalance)
 }
 
-func reasonOf(r *apiv1.KafkaRebalance) string {
+func stateReason(r *apiv1.KafkaRebalance) string {
 	state := string(r.State())
 	for _, c := range r.Status.Conditions {
 		if c.Type == state {
@@ -226,16 +231,19 @@ var acceptedActions = map[apiv1.RebalanceState][]string{
 	apiv1.RebalanceRebalancing:     {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
 }
 
-// discardAction has the annotation strimzi.io/rebalance removed if its action has no effect in a state. If the action equals
-// done, it was already carried out, for example before a crash, and is removed silently. Any other action is reported as
-// Rejected. The annotation must not stay, because an approval would then apply to the next proposal, which nobody has read.
-func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, done string) Decision {
+// discardAction returns d, changed to remove the annotation strimzi.io/rebalance. It is for states in which the annotation's
+// action has no effect. The annotation must not stay, because a leftover approval would apply to the next proposal, which
+// nobody has read.
+//
+// The action is reported as Rejected, unless it equals completedAction. That action was already carried out, for example just
+// before a crash, so it is removed silently.
+func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, completedAction string) Decision {
 	action, isSet := r.Annotations[apiv1.AnnotationRebalance]
 	if !isSet {
 		return d
 	}
 	d.RemovesAction = true
-	if action != done {
+	if action != completedAction {
 		actions := acceptedActions[state]
 		if actions == nil {
 			actions = []string{apiv1.RebalanceRefresh}
@@ -248,9 +256,9 @@ func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceSt
 // ReasonInvalidAnnotation is Strimzi's reason for an action that is not accepted in a state.
 const ReasonInvalidAnnotation = "InvalidAnnotation"
 
-// specChanged reports whether the specification has changed since the proposal. Throttles and limits do not count: a change
-// of them takes effect without a new proposal.
-func specChanged(r *apiv1.KafkaRebalance) bool {
+// hasSpecChanged reports whether the spec has changed since the proposal was made. Throttles and concurrency limits do not
+// count, because a change to them takes effect without a new proposal.
+func hasSpecChanged(r *apiv1.KafkaRebalance) bool {
 	s := ParseSession(r.Status.SessionID)
 	if s.Request == "" { // Sluice has made no proposal yet, so every edit counts, as in Strimzi
 		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
@@ -258,23 +266,23 @@ func specChanged(r *apiv1.KafkaRebalance) bool {
 	return s.Request != Digest(r, s.CruiseControl)
 }
 
-// engineChanged reports whether a new proposal is needed because the Kafka has switched between the builtin engine and Cruise
+// hasEngineChanged reports whether a new proposal is needed because the Kafka has switched between the builtin engine and Cruise
 // Control, or to another Cruise Control. That matters in two cases: a proposal is waiting for approval, or the previous
 // engine has found the spec invalid.
-func engineChanged(in Input) bool {
+func hasEngineChanged(in Input) bool {
 	r := in.Rebalance
-	open := r.State() == apiv1.RebalanceProposalReady || reasonOf(r) == apiv1.ReasonInvalidResourceException
-	return open && ParseSession(r.Status.SessionID).CruiseControl != in.CruiseControl
+	dependsOnEngine := r.State() == apiv1.RebalanceProposalReady || stateReason(r) == apiv1.ReasonInvalidResourceException
+	return dependsOnEngine && ParseSession(r.Status.SessionID).CruiseControl != in.CruiseControl
 }
 
-// Digest identifies the request of a KafkaRebalance: it covers everything that needs a new proposal when it
-// changes.
-func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
+// Digest returns a hash of the spec fields, labels and annotations of a KafkaRebalance that a proposal depends on. When the
+// hash changes, a new proposal is needed.
+func Digest(r *apiv1.KafkaRebalance, cruiseControl cruisecontrol.Location) string {
 	spec := apiv1.KafkaRebalanceSpec{
-		Mode: mode(r), Brokers: slices.Sorted(slices.Values(r.Spec.Brokers)), RebalanceDisk: r.Spec.RebalanceDisk,
+		Mode: specMode(r), Brokers: slices.Sorted(slices.Values(r.Spec.Brokers)), RebalanceDisk: r.Spec.RebalanceDisk,
 		ExcludedTopics: r.Spec.ExcludedTopics, MoveReplicasOffVolumes: r.Spec.MoveReplicasOffVolumes,
 	}
-	if at.URL != "" {
+	if cruiseControl.URL != "" {
 		spec.Goals = r.Spec.Goals
 		spec.SkipHardGoalCheck = r.Spec.SkipHardGoalCheck
 	}
@@ -301,12 +309,13 @@ func decideWhilePaused(r *apiv1.KafkaRebalance) Decision {
 	if hasEnded(r) {
 		return Decision{Verb: Leave, Why: "it is paused, and has ended"}
 	}
-	return enter(apiv1.RebalancePaused, "")
+	return enterState(apiv1.RebalancePaused, "")
 }
 
-// unlessClusterPaused returns d, unless d would move replicas while the Kafka is paused. In that case a proposal that has not
-// started waits. A rebalance in progress is stopped and loses its finalizer, but stays in the state Rebalancing. Its approval
-// therefore stays valid, and it continues after the pause.
+// unlessClusterPaused returns d, unless d would move replicas while the Kafka is paused. In that case:
+//   - An approved proposal that has not started waits.
+//   - A rebalance in progress is stopped and loses its finalizer, but stays in the state Rebalancing. Its approval therefore
+//     stays valid, and it continues after the pause.
 func unlessClusterPaused(in Input, d Decision) Decision {
 	r := in.Rebalance
 	if !in.ClusterPaused || d.Verb != Move {

@@ -153,7 +153,7 @@ func TestDecideChoosesTheNextStateOfAKafkaRebalance(t *testing.T) {
 	}
 }
 
-func TestStatusSessionIDIsParsedBackAndMalformedOnesAreIgnored(t *testing.T) {
+func TestParseSessionAcceptsOnlySessionIDsInSluicesOwnFormat(t *testing.T) {
 	for _, s := range []Session{
 		{Kafka: "my.cluster-1", Request: "0123456789abcdef", Plan: Plan{First: 12, Count: 3, Hash: digits}},
 		{Kafka: "k", Request: "0123456789abcdef"},
@@ -170,7 +170,7 @@ func TestStatusSessionIDIsParsedBackAndMalformedOnesAreIgnored(t *testing.T) {
 }
 
 // What moves replicas of one Kafka does so until it has stopped, whatever the label says.
-func TestRunningRebalanceKeepsItsKafkaIfTheLabelChanges(t *testing.T) {
+func TestRunningRebalanceStaysWithItsOriginalKafkaIfItsClusterLabelChanges(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	r.Labels[apiv1.LabelCluster] = "other"
 	if got := KafkaOf(r); got != "my-cluster" {

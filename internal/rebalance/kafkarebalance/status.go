@@ -15,13 +15,12 @@ import (
 // Report is the new information for the status of a KafkaRebalance.
 type Report struct {
 	State apiv1.RebalanceState
-	// Reason of the state; it may be empty.
+	// Reason and Message go into the condition whose type is State. Reason may be empty.
 	Reason, Message string
 	// Warnings has the messages of Warning conditions, by reason. They are added to the warnings in the status. An empty
 	// message removes the warning with that reason.
 	Warnings map[string]string
-	// Session and Result are the new status.sessionId and status.optimizationResult. If one is nil, the status keeps its
-	// value.
+	// Session and Result are the new status.sessionId and status.optimizationResult. Nil leaves that field unchanged.
 	Session *Session
 	Result  *apiextensionsv1.JSON
 	// Progress is the new status.progress. If it is nil, the status keeps the old progress, or part of it: see progressOf.
@@ -39,8 +38,9 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	for _, reason := range slices.Sorted(maps.Keys(warnings)) {
 		next.Conditions = append(next.Conditions, conditions.True(apiv1.ConditionWarning, reason, warnings[reason]))
 	}
-	if kind := healthOf(next.Conditions[0]); kind != "" {
-		next.Conditions = append(next.Conditions, conditions.True(kind, next.Conditions[0].Reason, next.Conditions[0].Message))
+	if conditionType := healthConditionType(next.Conditions[0]); conditionType != "" {
+		next.Conditions = append(next.Conditions,
+			conditions.True(conditionType, next.Conditions[0].Reason, next.Conditions[0].Message))
 	}
 	next.Conditions = conditions.Replace(r.Status.Conditions, next.Conditions, conditions.ByReason, now)
 	next.OptimizationResult = cmp.Or(report.Result, next.OptimizationResult)
@@ -48,11 +48,12 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	return next
 }
 
-// healthOf returns the type of the extra condition that tells Flux about a state: Reconciling while the rebalance is under
-// way, Stalled after a failure, and "" for Ready, Stopped and paused. The usual Ready=False cannot be used, because Ready is
-// itself a state of a KafkaRebalance, and Strimzi fails on a status with two state conditions (rebalanceStateCondition in its
-// KafkaRebalanceUtils).
-func healthOf(state apiv1.Condition) string {
+// healthConditionType returns the type of an extra condition from which Flux reads the health of a KafkaRebalance: Reconciling
+// while the rebalance is under way, Stalled after a failure, and "" if it is Ready, Stopped or paused.
+//
+// The usual Ready=False cannot be used for this. Ready is itself a state of a KafkaRebalance, and Strimzi fails on a status
+// with two state conditions (rebalanceStateCondition in its KafkaRebalanceUtils).
+func healthConditionType(state apiv1.Condition) string {
 	switch s := apiv1.RebalanceState(state.Type); {
 	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused:
 		return ""
@@ -62,9 +63,11 @@ func healthOf(state apiv1.Condition) string {
 	return apiv1.ConditionReconciling
 }
 
-// sessionID returns the new status.sessionId. It includes a digest of the spec, and a spec that differs from that digest
-// causes a new proposal. So when a KafkaRebalance becomes Stopped, the digest is updated to the current spec. Otherwise an
-// edit from before the stop would start the KafkaRebalance again at once.
+// sessionID returns the new status.sessionId, which is normally the report's Session or else the old value.
+//
+// The ID includes a digest of the spec, and Sluice makes a new proposal whenever the spec differs from that digest. So when a
+// KafkaRebalance becomes Stopped, the digest is updated to the current spec. Otherwise an edit from before the stop would
+// start the KafkaRebalance again at once.
 func sessionID(r *apiv1.KafkaRebalance, report Report) string {
 	s := ParseSession(r.Status.SessionID)
 	switch {
@@ -90,24 +93,25 @@ func stateCondition(r *apiv1.KafkaRebalance, report Report) apiv1.Condition {
 	return conditions.True(string(report.State), report.Reason, report.Message)
 }
 
-// progressOf returns the new status.progress. If the report has no progress, the old one is kept while the state stays the
-// same. After a change of state only the ConfigMap's name and the percentage are kept, and 100% is dropped too, because only
-// Ready may show it.
+// progressOf returns the new status.progress, which is normally the progress in the report. If the report has none:
+//   - While the state stays the same, the old progress is kept.
+//   - After a change of state, only the ConfigMap's name and the percentage are kept. A percentage of 100 is dropped, because
+//     only the state Ready may show it.
 func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress {
-	before := r.Status.Progress
+	oldProgress := r.Status.Progress
 	switch {
-	case report.Progress == nil && (before == nil || r.State() == report.State):
-		return before
-	case report.Progress == nil && before.Moved == complete:
-		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: before.RebalanceProgressConfigMap}
+	case report.Progress == nil && (oldProgress == nil || r.State() == report.State):
+		return oldProgress
+	case report.Progress == nil && oldProgress.Moved == movedWhenReady:
+		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: oldProgress.RebalanceProgressConfigMap}
 	case report.Progress == nil:
-		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: before.RebalanceProgressConfigMap, Moved: before.Moved}
+		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: oldProgress.RebalanceProgressConfigMap, Moved: oldProgress.Moved}
 	}
-	now := *report.Progress
-	if before != nil {
-		now.RebalanceProgressConfigMap = cmp.Or(now.RebalanceProgressConfigMap, before.RebalanceProgressConfigMap)
+	newProgress := *report.Progress
+	if oldProgress != nil {
+		newProgress.RebalanceProgressConfigMap = cmp.Or(newProgress.RebalanceProgressConfigMap, oldProgress.RebalanceProgressConfigMap)
 	}
-	return &now
+	return &newProgress
 }
 
 // Waiting returns the progress for a KafkaRebalance that has to wait: the reason, and the percentage moved so far.
@@ -119,9 +123,9 @@ func Waiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
 	return progress
 }
 
-// Same reports whether two statuses are equal, so that no write is needed. Of status.progress it compares only the
+// Same reports whether two statuses are equal, so that no write is needed. In status.progress, it compares only the
 // ConfigMap's name. Strimzi's CRD prunes the other fields of the progress, so they would always seem to differ. A change in
-// them is still noticed, because the message of the state condition has the same figures.
+// those fields is still noticed, because the message of the state condition has the same figures.
 func Same(a, b apiv1.KafkaRebalanceStatus) bool {
 	return a.ObservedGeneration == b.ObservedGeneration && a.SessionID == b.SessionID &&
 		slices.Equal(a.Conditions, b.Conditions) && progressConfigMap(a) == progressConfigMap(b)

@@ -104,7 +104,7 @@ func TestRemovingTheFinalizerKeepsTheFailureReason(t *testing.T) {
 func TestProposalWarningCountsABrokerWithTwoFullDisksOnce(t *testing.T) {
 	var p proposal.Proposal
 	p.Unmet = []placement.Unmet{{Broker: 0, Why: "a"}, {Broker: 0, Why: "b"}, {Broker: 1, Why: "a"}, {Broker: 1, Why: "b"}}
-	if got := describeUnmet(&p); len(got) != 2 || !strings.HasSuffix(got[1], " 1 more broker") {
+	if got := describeUnmetBrokers(&p); len(got) != 2 || !strings.HasSuffix(got[1], " 1 more broker") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -10,22 +10,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// ReasonTrafficNotMeasured is the reason for when a plan should balance traffic, but no measurement of the traffic is
-// available.
+// Besides sizes and replica counts, a plan can balance the brokers' traffic, if that was measured beforehand. This file
+// decides which KafkaRebalances use traffic, and which only change leaders.
+
+// ReasonTrafficNotMeasured is the condition reason for a plan that should balance traffic, but has no measurement of it.
 const ReasonTrafficNotMeasured = "TrafficNotMeasured"
 
 // WithoutTraffic is the warning for a plan that had to be made without a measurement of the traffic.
 const WithoutTraffic = "The traffic was not measured in time, so this plan balances only sizes and counts. A full rebalance can balance it afterwards."
 
-// PlannedMode returns the mode in which the builtin engine plans a valid KafkaRebalance.
+// PlannedMode returns the mode in which Sluice's own planner handles a valid KafkaRebalance. That is spec.mode, unless an
+// annotation narrows a full rebalance to relieving the fullest disks or to changing leaders.
 func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
-	if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet && mode(r) == apiv1.ModeFull {
+	if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet && specMode(r) == apiv1.ModeFull {
 		return placement.Relieve
 	}
-	if leaders, _ := LeadersOnly(r, false); leaders {
+	if leadersOnly, _ := LeadersOnly(r, false); leadersOnly {
 		return placement.Leaders
 	}
-	return placement.Mode(mode(r))
+	return placement.Mode(specMode(r))
 }
 
 // BalancesTraffic reports whether the operator can take measured traffic into account when it plans in a mode.
@@ -36,31 +39,33 @@ func BalancesTraffic(mode placement.Mode) bool {
 // WantsTraffic reports whether the plan for a KafkaRebalance should balance traffic. The annotation sluice.dev/traffic of the
 // KafkaRebalance decides if it is set. Otherwise the annotations of the Kafka decide. k may be nil.
 func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
-	own := r.Annotations[apiv1.AnnotationTraffic]
-	return BalancesTraffic(PlannedMode(r)) && (own == "true" || own != "false" && k.MeasuresTraffic())
+	annotation := r.Annotations[apiv1.AnnotationTraffic]
+	return BalancesTraffic(PlannedMode(r)) && (annotation == "true" || annotation != "false" && k.MeasuresTraffic())
 }
 
-// AsksForSamples reports whether the traffic of the cluster has to be measured for a KafkaRebalance. That stays true after
-// the first proposal, until the rebalance has ended, because a refresh or a missed goal needs another proposal.
+// AsksForSamples reports whether a KafkaRebalance's own annotation requires the traffic of its cluster to be measured.
+// Measuring continues until the rebalance has ended, because another proposal is needed if the user refreshes the rebalance or
+// if the first proposal falls short.
 func AsksForSamples(r *apiv1.KafkaRebalance) bool {
 	return WantsTraffic(r, nil) && !hasEnded(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
 }
 
 // LeadersOnly reports whether the annotation sluice.dev/leaders-only restricts a KafkaRebalance to changing leaders. It
-// returns an error if the annotation is invalid or cannot be honored, and the caller must then not copy any replica.
-func LeadersOnly(r *apiv1.KafkaRebalance, cruiseControl bool) (bool, error) {
+// returns an error if the annotation is invalid or cannot be honored. After an error the caller must not start the rebalance,
+// which could copy replicas against the user's wish.
+func LeadersOnly(r *apiv1.KafkaRebalance, usesCruiseControl bool) (bool, error) {
 	text, isSet := r.Annotations[apiv1.AnnotationLeadersOnly]
-	_, relieves := r.Annotations[apiv1.AnnotationRelieve]
+	_, hasRelieveAnnotation := r.Annotations[apiv1.AnnotationRelieve]
 	switch {
 	case !isSet || text == "false":
 		return false, nil
 	case text != "true":
 		return false, errors.New(`must be "true" or "false"`)
-	case mode(r) != apiv1.ModeFull:
-		return false, fmt.Errorf("works only in mode full; remove the annotation, or spec.mode: %.20s", mode(r))
-	case relieves:
+	case specMode(r) != apiv1.ModeFull:
+		return false, fmt.Errorf("works only in mode full; remove the annotation, or spec.mode: %.20s", specMode(r))
+	case hasRelieveAnnotation:
 		return false, fmt.Errorf("other leaders free no disk space; remove this annotation, or %s", apiv1.AnnotationRelieve)
-	case cruiseControl:
+	case usesCruiseControl:
 		return false, errors.New("the Kafka uses Cruise Control, which would copy data; remove this annotation")
 	}
 	return true, nil

@@ -7,11 +7,11 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Reasons of warnings.
+// Reasons of the Warning conditions of a KafkaRebalance.
 const (
 	// reasonDrawbacks: the proposal makes something worse, such as the spread over racks.
 	reasonDrawbacks = "ProposalHasDrawbacks"
-	// reasonResultIncomplete: the goal is met, but imbalance remains or something could not be checked.
+	// reasonResultIncomplete: the rebalance did what was requested, but imbalance remains or something could not be checked.
 	reasonResultIncomplete = "ResultIncomplete"
 	// reasonCleanupIncomplete: a rebalance has ended, but has left a reassignment or a throttle behind.
 	reasonCleanupIncomplete = "CleanupIncomplete"
@@ -28,21 +28,23 @@ func (r *Report) Warn(reason string, texts ...string) {
 	r.Warnings[reason] = strings.Join(texts, "; ")
 }
 
-// warningsOf returns the warnings for the new status, by reason: those of the report, plus the old warnings that still apply.
-// Most old warnings apply as long as the proposal stays the same. Those about ignored fields, stalled copies and a paused
+// warningsOf returns the warnings for the new status, by reason: the report's warnings, plus the old warnings that still
+// apply. newSession is the decoded new status.sessionId, whose hash shows whether the proposal has changed.
+//
+// Most old warnings apply as long as the proposal stays the same. Warnings about ignored fields, stalled copies and a paused
 // cluster describe the current moment, so they are never carried over.
-func warningsOf(r *apiv1.KafkaRebalance, report Report, next Session) map[string]string {
-	warnings := ignoredFieldWarnings(r, next)
-	sameProposal := next.Plan.Hash != "" && next.Plan.Hash == ParseSession(r.Status.SessionID).Plan.Hash
+func warningsOf(r *apiv1.KafkaRebalance, report Report, newSession Session) map[string]string {
+	warnings := ignoredFieldWarnings(r, newSession)
+	sameProposal := newSession.Plan.Hash != "" && newSession.Plan.Hash == ParseSession(r.Status.SessionID).Plan.Hash
 	for _, c := range r.Status.Conditions {
-		lasts := sameProposal
+		stillApplies := sameProposal
 		switch c.Reason {
-		case reasonIgnored, reasonStalled, ReasonClusterPaused:
-			lasts = false
+		case reasonIgnoredFields, reasonStalled, ReasonClusterPaused:
+			stillApplies = false
 		case ReasonInvalidAnnotation: // the rejected annotation was removed, so keep its warning until the state changes
-			lasts = r.State() == report.State
+			stillApplies = r.State() == report.State
 		}
-		if lasts && c.Type == apiv1.ConditionWarning {
+		if stillApplies && c.Type == apiv1.ConditionWarning {
 			warnings[c.Reason] = c.Message
 		}
 	}

@@ -21,89 +21,90 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	if err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
-	if err := e.resume(ctx); err != nil {
+	if err := e.resumeStoredBatch(ctx); err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
-	c := change{factors: factors, topics: map[string]observed.Topic{}, inProgress: map[string]int{}, started: map[string]Started{}}
+	c := changeCall{factors: factors, topics: map[string]observed.Topic{},
+		changingPartitions: map[string]int{}, results: map[string]Started{}}
 	for name := range factors {
 		if observation, exists := topics[name]; exists {
 			e.addTopic(&c, name, observation)
 		} else {
-			c.fail(name, ErrNoTopic)
+			c.failTopic(name, ErrNoTopic)
 		}
 	}
-	if len(c.partitions) > 0 {
+	if len(c.partitionsToPlan) > 0 {
 		if err := e.acceptRequests(ctx, &c); err != nil {
 			return nil, fmt.Errorf("change replication factors: %w", err)
 		}
 	}
 	for name := range c.topics {
-		if _, failed := c.started[name]; !failed {
-			c.started[name] = c.outcome(name, e.engineOr(apiv1.EngineBuiltin))
+		if _, failed := c.results[name]; !failed {
+			c.results[name] = c.topicResult(name, e.engineNameOr(apiv1.EngineBuiltin))
 		}
 	}
-	return c.started, nil
+	return c.results, nil
 }
 
-// addTopic adds a topic to the change. Its partitions are marked for planning, unless the topic could not be read, or the
-// same change is already in progress or has just failed.
-func (e *Engine) addTopic(c *change, name string, observation observed.Value[observed.Topic]) {
+// addTopic adds a topic to a call of ChangeReplicas, and marks its partitions for planning. It does not mark them if the topic
+// could not be read, or if the same change is already in progress or has just failed.
+func (e *Engine) addTopic(c *changeCall, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
-		c.fail(name, observation.Err())
+		c.failTopic(name, observation.Err())
 		return
 	}
 	c.topics[name] = topic
-	if underway, why := e.isInProgress(name, session{topic.ID, c.factors[name]}); why != "" {
-		c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
+	if underway, failure := e.isInProgress(name, changeID{topic.ID, c.factors[name]}); failure != "" {
+		c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, failure))
 	} else if !underway {
 		c.addPartitions(name, topic)
 	}
 }
 
-// acceptRequests plans the change to find out what is possible, and records a request for each topic that has something to
-// do. The plan itself is discarded; Engine.Turn plans again when it executes the requests.
-func (e *Engine) acceptRequests(ctx context.Context, c *change) error {
-	observed.SortPartitions(c.partitions)
-	v, err := e.observe(ctx, topicSubset{e.kafka, c.partitions})
+// acceptRequests records a request in e.requests for each topic that can be changed. Unless the cluster uses Cruise Control,
+// it makes a trial plan to find those topics. That plan is discarded; Engine.Turn plans again when it executes the requests.
+func (e *Engine) acceptRequests(ctx context.Context, c *changeCall) error {
+	observed.SortPartitions(c.partitionsToPlan)
+	input, err := e.readPlanInput(ctx, topicSubset{e.kafka, c.partitionsToPlan})
 	if err != nil {
 		return err
 	}
-	if e.selectEngine(v.ClusterID, v.limits) {
-		e.enqueue(c, v)
+	if e.selectEngine(input.ClusterID, input.limits) {
+		e.enqueueForCruiseControl(c, input)
 		return nil
 	}
-	result := planFactors(ctx, v.Snapshot, c.factorsToPlan(), v.limits.DiskLimit)
+	result := planFactors(ctx, input.Snapshot, c.factorsToPlan(), input.limits.DiskLimit)
 	for _, l := range result.leftOut {
-		c.leaveOut(l.Topic, l.Partition, l.Why)
+		c.leaveOutPartition(l.Topic, l.Partition, l.Why)
 	}
-	for name, err := range result.failed {
-		c.fail(name, err)
+	for name, err := range result.topicErrors {
+		c.failTopic(name, err)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
-	requested := requests{}
+	newRequests := requests{}
 	for _, s := range result.steps {
-		r := requested[s.Topic]
+		r := newRequests[s.Topic]
 		if r == nil {
-			r = &request{session: session{c.topics[s.Topic].ID, c.factors[s.Topic]}, requestedAt: now, polledAt: now}
-			requested[s.Topic] = r
+			r = &request{changeID: changeID{c.topics[s.Topic].ID, c.factors[s.Topic]}, requestedAt: now, polledAt: now}
+			newRequests[s.Topic] = r
 		}
-		c.inProgress[s.Topic]++
-		if !onlyRemoves(s) {
+		c.changingPartitions[s.Topic]++
+		if !onlyRemovesReplicas(s) {
 			r.addsReplicas = true
 		} else if r.removal == nil {
 			r.removal = newRemoval()
 		}
 	}
-	maps.Copy(e.requests, requested)
+	maps.Copy(e.requests, newRequests)
 	return nil
 }
 
 // topicSubset is a Kafka client that reports only the given partitions, so that a plan covers only their topics. It also
-// reports no replication throttles, which saves requests: throttles matter only for a plan that is executed and copies
-// replicas.
+// reports no replication throttles, which saves calls to Kafka. Throttles matter only when replicas are copied, and plans made
+// with this client are never used to copy.
 type topicSubset struct {
 	Kafka
 	partitions []observed.Partition
@@ -123,47 +124,47 @@ func (topicSubset) ThrottledReplicas(context.Context, []string) (map[string]obse
 
 var _ proposal.Kafka = topicSubset{}
 
-// change is the state of one call of ChangeReplicas.
-type change struct {
+// changeCall is the state of one call of ChangeReplicas.
+type changeCall struct {
 	factors map[string]int16
 	// topics holds the requested topics that could be read from Kafka.
 	topics map[string]observed.Topic
-	// partitions are all partitions of the topics that need a plan.
-	partitions []observed.Partition
-	// inProgress counts the partitions, by topic, that are being changed.
-	inProgress map[string]int
-	// leftOut has the reasons why partitions are not changed, by topic.
-	leftOut map[string][]reason
+	// partitionsToPlan are all partitions of the topics in which at least one partition has the wrong number of replicas.
+	partitionsToPlan []observed.Partition
+	// changingPartitions counts the partitions, by topic, that are being changed.
+	changingPartitions map[string]int
+	// leftOutReasons says, by topic, why some partitions cannot be changed.
+	leftOutReasons map[string][]partitionsReason
 
-	// started is the result of the call, by topic.
-	started map[string]Started
+	// results is what ChangeReplicas returns, by topic.
+	results map[string]Started
 }
 
-// addPartitions adds the partitions of a topic to the plan if one of them must change.
-func (c *change) addPartitions(name string, topic observed.Topic) {
-	differs := false
+// addPartitions adds all partitions of a topic to partitionsToPlan if at least one of them must change.
+func (c *changeCall) addPartitions(name string, topic observed.Topic) {
+	needsChange := false
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		if len(targetAssignment(p)) != int(c.factors[name]) {
-			differs = true
+			needsChange = true
 		} else if p.Reassigning() {
-			c.inProgress[name]++
+			c.changingPartitions[name]++
 		}
 	}
-	if !differs {
+	if !needsChange {
 		return
 	}
 	for _, p := range topic.Partitions {
 		p.TopicID = topic.ID
-		c.partitions = append(c.partitions, p)
+		c.partitionsToPlan = append(c.partitionsToPlan, p)
 	}
 }
 
-// factorsToPlan returns the factors of the topics in the plan.
-func (c *change) factorsToPlan() map[string]int16 {
+// factorsToPlan returns the requested replication factors of the topics in partitionsToPlan.
+func (c *changeCall) factorsToPlan() map[string]int16 {
 	out := map[string]int16{}
-	for i := range c.partitions {
-		out[c.partitions[i].Topic] = c.factors[c.partitions[i].Topic]
+	for i := range c.partitionsToPlan {
+		out[c.partitionsToPlan[i].Topic] = c.factors[c.partitionsToPlan[i].Topic]
 	}
 	return out
 }

@@ -15,50 +15,51 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// All topics that need more replicas are combined into one plan, which a single executor carries out. That execution is
-// called a run. A request is the desired change of one topic, and a session identifies it by topic ID and replication
-// factor.
+// This file plans the increases of replication factors that Sluice executes itself. All topics that need more replicas are
+// combined into one plan, with one step for each partition. When more topics are requested, a new plan replaces the running
+// plan, e.builtinPlan. A request is the desired replication factor of one topic.
 
-// maxRecordBytes is the size limit for a stored plan. The operator stores the plan in a ConfigMap, which can hold 1 MiB.
-const maxRecordBytes = 900 << 10
+// maxStoredPlanBytes is the size limit for a stored plan. The operator stores the plan in a ConfigMap, which can hold 1 MiB.
+const maxStoredPlanBytes = 900 << 10
 
-// plan plans a run for all requests, and stores it. The steps of the current run are kept, because Kafka may have begun
-// them although the brokers' metadata does not list that yet, and a new plan might copy the replicas elsewhere.
-func (e *Engine) plan(ctx context.Context) error {
-	v, err := e.observe(ctx, e.kafka)
-	if err != nil || e.selectEngine(v.ClusterID, v.limits) {
+// makeCombinedPlan makes one plan for all requests, stores it, and makes it the running plan. It keeps the steps of the
+// previous plan instead of planning them again. Kafka may already have begun such a step without showing it in the brokers'
+// metadata, and a new step might copy the replica to another broker.
+func (e *Engine) makeCombinedPlan(ctx context.Context) error {
+	input, err := e.readPlanInput(ctx, e.kafka)
+	if err != nil || e.selectEngine(input.ClusterID, input.limits) {
 		return err
 	}
-	snapshot := v.Snapshot
-	limits := v.limits
-	next := &proposal.Proposal{
+	snapshot := input.Snapshot
+	limits := input.limits
+	newPlan := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
 		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
 	}
-	unplanned, planned := e.desiredFactors(snapshot)
-	for topic, s := range planned {
-		next.Operation.Factors[topic] = s.factor
+	factorsToPlan, plannedChanges := e.desiredFactors(snapshot)
+	for topic, id := range plannedChanges {
+		newPlan.Operation.Factors[topic] = id.factor
 	}
-	if e.current != nil {
-		next.Throttles = e.current.originalThrottles()
-		next.Steps = e.current.remainingSteps(snapshot, planned)
+	if e.builtinPlan != nil {
+		newPlan.Throttles = e.builtinPlan.originalThrottles()
+		newPlan.Steps = e.builtinPlan.remainingSteps(snapshot, plannedChanges)
 	}
-	result := planFactors(ctx, snapshot, unplanned, limits.DiskLimit)
+	result := planFactors(ctx, snapshot, factorsToPlan, limits.DiskLimit)
 	if err := e.confirmCopies(ctx, snapshot, &result); err != nil {
 		return err
 	}
-	maps.Copy(next.Operation.Factors, unplanned)
-	data, err := encode(next, result.steps)
+	maps.Copy(newPlan.Operation.Factors, factorsToPlan)
+	data, err := addStepsAndEncode(newPlan, result.steps)
 	if err != nil {
 		return err
 	}
-	if len(next.Steps) > 0 || e.current != nil {
+	if len(newPlan.Steps) > 0 || e.builtinPlan != nil {
 		if err := e.opts.Store.Save(ctx, data); err != nil {
 			return fmt.Errorf("store the plan: %w", err)
 		}
-		e.current = e.newRunningPlan(next)
+		e.builtinPlan = e.newRunningPlan(newPlan)
 	}
-	e.recordPlan(next, result)
+	e.markPlannedRequests(newPlan, result)
 	return nil
 }
 
@@ -66,7 +67,7 @@ func (e *Engine) plan(ctx context.Context) error {
 // step starts from. Steps that are not confirmed are left out. A step that was planned from a stale assignment would delete
 // the replicas that were added since.
 func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, result *factorsPlan) error {
-	result.steps = slices.DeleteFunc(result.steps, onlyRemoves)
+	result.steps = slices.DeleteFunc(result.steps, onlyRemovesReplicas)
 	if len(result.steps) == 0 {
 		return ctx.Err()
 	}
@@ -84,42 +85,42 @@ func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 	return nil
 }
 
-// desiredFactors divides the requests that need copies into two groups. unplanned has the factors of the topics that need
-// new steps. planned has the sessions of the topics that keep their steps from the current run. Requests for topics that
-// were deleted or recreated are dropped.
-func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (unplanned map[string]int16, planned map[string]session) {
-	ids := map[string]string{}
+// desiredFactors divides the requests that need new replicas into two groups, both keyed by topic. factorsToPlan are the
+// topics that need new steps. plannedChanges are the topics that keep their steps from the running plan. Requests for topics
+// that were deleted or recreated are dropped.
+func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (factorsToPlan map[string]int16, plannedChanges map[string]changeID) {
+	topicIDs := map[string]string{}
 	for i := range snapshot.Partitions {
-		ids[snapshot.Partitions[i].Topic] = snapshot.Partitions[i].TopicID
+		topicIDs[snapshot.Partitions[i].Topic] = snapshot.Partitions[i].TopicID
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	unplanned = map[string]int16{}
-	planned = map[string]session{}
+	factorsToPlan = map[string]int16{}
+	plannedChanges = map[string]changeID{}
 	for topic, r := range e.requests {
 		switch {
-		case ids[topic] != r.topicID:
+		case topicIDs[topic] != r.topicID:
 			delete(e.requests, topic)
 		case !r.needsCopies(e.opts.Clock.Now()):
 			r.isPlanned = false
-		case r.isPlanned && !e.current.isStuck:
-			planned[topic] = r.session
+		case r.isPlanned && !e.builtinPlan.isStuck:
+			plannedChanges[topic] = r.changeID
 		default:
-			unplanned[topic] = r.factor
+			factorsToPlan[topic] = r.factor
 		}
 	}
-	return unplanned, planned
+	return factorsToPlan, plannedChanges
 }
 
-// recordPlan marks the requests that are part of the run, and records why others are not.
-func (e *Engine) recordPlan(p *proposal.Proposal, result factorsPlan) {
-	has := map[string]bool{}
+// markPlannedRequests marks the requests that have steps in the plan p. For the other requests, it records why they have none.
+func (e *Engine) markPlannedRequests(p *proposal.Proposal, result factorsPlan) {
+	topicHasSteps := map[string]bool{}
 	for i := range p.Steps {
-		has[p.Steps[i].Topic] = true
+		topicHasSteps[p.Steps[i].Topic] = true
 	}
-	left := map[string][]reason{}
+	leftOutReasons := map[string][]partitionsReason{}
 	for _, l := range result.leftOut {
-		left[l.Topic] = addReason(left[l.Topic], l.Partition, l.Why)
+		leftOutReasons[l.Topic] = addReason(leftOutReasons[l.Topic], l.Partition, l.Why)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -127,22 +128,22 @@ func (e *Engine) recordPlan(p *proposal.Proposal, result factorsPlan) {
 		r := e.requests[topic]
 		switch {
 		case r == nil || r.factor != factor:
-		case has[topic]:
+		case topicHasSteps[topic]:
 			r.isPlanned = true
-			r.leftOutReason = describeReasons(left[topic])
-		case result.failed[topic] != nil:
-			r.end(result.failed[topic].Error(), e.opts.Clock.Now())
+			r.leftOutReason = describeReasons(leftOutReasons[topic])
+		case result.topicErrors[topic] != nil:
+			r.end(result.topicErrors[topic].Error(), e.opts.Clock.Now())
 		default:
-			r.endCopies(describeReasons(left[topic]), e.opts.Clock.Now())
+			r.endCopies(describeReasons(leftOutReasons[topic]), e.opts.Clock.Now())
 		}
 	}
 }
 
-// originalThrottles returns the replication throttles from before the run, for the plan that replaces it. The result has an
-// entry, if only an empty one, for every topic and broker that the run may have throttled. The new plan may have no steps
-// for them, and would otherwise not remove their throttles.
+// originalThrottles returns the replication throttles as they were before the running plan began, so that the plan that
+// replaces it can restore them. Every topic and broker in the running plan gets an entry, which is empty if it had no
+// throttle. Without that entry, the new plan would not clean up a topic or broker for which it has no step.
 func (r *runningPlan) originalThrottles() proposal.Throttles {
-	before := r.proposal.Throttles
+	original := r.proposal.Throttles
 	out := proposal.Throttles{Rates: map[int32]observed.ThrottleRates{}, Replicas: map[string]observed.ThrottledReplicas{}}
 	for i := range r.proposal.Steps {
 		s := &r.proposal.Steps[i]
@@ -153,61 +154,61 @@ func (r *runningPlan) originalThrottles() proposal.Throttles {
 			}
 		}
 	}
-	maps.Copy(out.Rates, before.Rates)
-	maps.Copy(out.Replicas, before.Replicas)
+	maps.Copy(out.Rates, original.Rates)
+	maps.Copy(out.Replicas, original.Replicas)
 	return out
 }
 
-// remainingSteps returns the steps of the run that the next plan has to keep:
-//   - all steps of the topics in planned;
-//   - for other topics, the reassignments that the run has started and that are still in flight.
+// remainingSteps returns the steps of the running plan that the next plan has to keep:
+//   - all steps of the topics in plannedChanges;
+//   - for other topics, the reassignments that the running plan has started and that are still in flight.
 //
 // It also adds the new replicas of these steps to the snapshot, so that the planner accounts for them.
-func (r *runningPlan) remainingSteps(snapshot *proposal.Snapshot, planned map[string]session) []proposal.Step {
+func (r *runningPlan) remainingSteps(snapshot *proposal.Snapshot, plannedChanges map[string]changeID) []proposal.Step {
 	var out []proposal.Step
 	for i := range r.proposal.Steps {
 		s := r.proposal.Steps[i]
-		at, found := slices.BinarySearchFunc(snapshot.Partitions, s, func(p proposal.PartitionSnapshot, s proposal.Step) int {
+		index, found := slices.BinarySearchFunc(snapshot.Partitions, s, func(p proposal.PartitionSnapshot, s proposal.Step) int {
 			return cmp.Or(strings.Compare(p.Topic, s.Topic), cmp.Compare(p.ID, s.Partition))
 		})
-		if !found || snapshot.Partitions[at].TopicID != s.TopicID {
+		if !found || snapshot.Partitions[index].TopicID != s.TopicID {
 			continue
 		}
-		p := &snapshot.Partitions[at]
-		existing := brokerids.Without(p.Replicas, p.Adding)
-		if _, continues := planned[s.Topic]; !continues {
-			ours := len(brokerids.Without(p.Adding, s.To)) == 0 && len(brokerids.Without(p.Removing, s.To)) == len(p.Removing)
-			if !p.Reassigning() || !ours {
+		p := &snapshot.Partitions[index]
+		existingReplicas := brokerids.Without(p.Replicas, p.Adding)
+		if _, keepsAllSteps := plannedChanges[s.Topic]; !keepsAllSteps {
+			matchesStep := len(brokerids.Without(p.Adding, s.To)) == 0 && len(brokerids.Without(p.Removing, s.To)) == len(p.Removing)
+			if !p.Reassigning() || !matchesStep {
 				continue
 			}
-			s.From = existing
+			s.From = existingReplicas
 			s.To = brokerids.Without(p.Replicas, p.Removing)
 		}
 		out = append(out, s)
-		p.Adding = brokerids.Without(s.To, existing)
-		p.Replicas = append(slices.Clone(existing), p.Adding...)
+		p.Adding = brokerids.Without(s.To, existingReplicas)
+		p.Replicas = append(slices.Clone(existingReplicas), p.Adding...)
 		p.LogDirs = nil
 	}
 	return out
 }
 
-// encode adds steps to a proposal and returns its encoding. If the encoding is too large to be stored, it adds fewer steps.
-// A later plan picks up the rest.
-func encode(p *proposal.Proposal, steps []proposal.Step) ([]byte, error) {
-	kept := p.Steps
+// addStepsAndEncode adds newSteps to a proposal and returns its encoding. If the encoding is too large to be stored, it halves
+// newSteps until it fits. A later plan picks up the rest.
+func addStepsAndEncode(p *proposal.Proposal, newSteps []proposal.Step) ([]byte, error) {
+	keptSteps := p.Steps
 	for {
-		p.Steps = slices.Concat(kept, steps)
+		p.Steps = slices.Concat(keptSteps, newSteps)
 		slices.SortFunc(p.Steps, func(a, b proposal.Step) int {
 			return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 		data, err := proposal.Encode(p)
-		if err != nil || len(data) <= maxRecordBytes {
+		if err != nil || len(data) <= maxStoredPlanBytes {
 			return data, err
 		}
-		if len(steps) == 0 {
+		if len(newSteps) == 0 {
 			return nil, errors.New("the steps in progress are too large to be stored")
 		}
-		steps = steps[:len(steps)/2]
+		newSteps = newSteps[:len(newSteps)/2]
 	}
 }
 
@@ -217,24 +218,25 @@ type factorsPlan struct {
 	// steps are sorted by topic and partition.
 	steps   []proposal.Step
 	leftOut []placement.LeftOut
-	// failed holds the error of each topic that cannot be planned at all.
-	failed map[string]error
+	// topicErrors holds the error of each topic that cannot be planned at all.
+	topicErrors map[string]error
 }
 
 // planFactors plans topics together. If that fails, it plans each half separately, so that a topic which
 // cannot be planned does not block the others.
 func planFactors(ctx context.Context, snapshot *proposal.Snapshot, factors map[string]int16, diskLimit float64) factorsPlan {
-	out := factorsPlan{factors: factors, failed: map[string]error{}}
+	out := factorsPlan{factors: factors, topicErrors: map[string]error{}}
 	names := make([]string, 0, len(factors))
 	for name := range factors {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	out.add(ctx, snapshot, names, diskLimit)
+	out.planTopics(ctx, snapshot, names, diskLimit)
 	return out
 }
 
-func (f *factorsPlan) add(ctx context.Context, snapshot *proposal.Snapshot, names []string, diskLimit float64) {
+// planTopics adds the steps for the named topics to f. After a failure, it calls itself for each half of the names.
+func (f *factorsPlan) planTopics(ctx context.Context, snapshot *proposal.Snapshot, names []string, diskLimit float64) {
 	if len(names) == 0 {
 		return
 	}
@@ -249,17 +251,17 @@ func (f *factorsPlan) add(ctx context.Context, snapshot *proposal.Snapshot, name
 		f.leftOut = append(f.leftOut, result.LeftOut...)
 	case len(names) == 1 || ctx.Err() != nil:
 		for _, name := range names {
-			f.failed[name] = err
+			f.topicErrors[name] = err
 		}
 	default:
 		for _, half := range [][]string{names[:len(names)/2], names[len(names)/2:]} {
-			f.add(ctx, onlyTopics(snapshot, half), half, diskLimit)
+			f.planTopics(ctx, snapshotOfTopics(snapshot, half), half, diskLimit)
 		}
 	}
 }
 
-// onlyTopics returns the snapshot with only some topics, whose names are sorted.
-func onlyTopics(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
+// snapshotOfTopics returns a copy of the snapshot with only the partitions of the named topics. names must be sorted.
+func snapshotOfTopics(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
 	out := *snapshot
 	out.Partitions = nil
 	for i := range snapshot.Partitions {

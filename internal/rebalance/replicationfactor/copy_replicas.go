@@ -16,10 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// The Engine does its work in turns: its owner calls Turn repeatedly, and each call takes the changes a little further. A
-// request is the desired change of one topic. A run executes many requests together, either as a plan of the builtin
-// engine, or as a delegation, which is a task that Cruise Control executes. A mover is anything in this process that moves
-// replicas of the cluster, such as a rebalance. Movers share one lock per cluster.
+// This file has Engine.Turn, which the owner of the Engine calls repeatedly to take the changes of replication factors a
+// little further. A request is the desired replication factor of one topic, and is open until it has ended or expired. Many
+// requests are executed together as a batch, either by Sluice itself (the builtin engine) or by Cruise Control. The Engine
+// works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
 
 const (
 	// replanInterval is how long new requests wait before the running plan is replaced to include them. Each new plan gets
@@ -31,39 +31,40 @@ const (
 // do. If stop is true, it ends the changes: reassignments in flight are canceled if that is safe, and throttles are
 // restored.
 //
-// The copies also stop when a mover with a higher priority needs the lock, or when moves are paused. They restart afterward.
+// The copies also stop when an operation with a higher priority, such as a rebalance, needs the lock, or when the user pauses
+// all moves. They restart afterward.
 func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	defer e.reportStalled()
-	if err := e.resume(ctx); err != nil {
+	if err := e.resumeStoredBatch(ctx); err != nil {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	now := e.opts.Clock.Now()
-	cluster, pause, open := e.nextDue(now)
-	if e.isIdle() && (stop || !open) {
+	clusterID, delay, hasOpenRequest := e.nextDueRequest(now)
+	if e.isIdle() && (stop || !hasOpenRequest) {
 		return 0, nil
 	}
 	if !e.isIdle() {
-		pause = 0
+		delay = 0
 	}
-	pause = max(pause, e.yieldsUntil.Sub(now))
-	if pause > 0 {
-		return pause, nil
+	delay = max(delay, e.yieldLockUntil.Sub(now))
+	if delay > 0 {
+		return delay, nil
 	}
-	if other, ok := e.opts.Locks.Lock(cluster, e.holder()); !ok {
+	if other, ok := e.opts.Locks.Lock(clusterID, e.lockHolder()); !ok {
 		e.setWaitMessage(other.Busy().Error())
-		return busyRetry, nil
+		return busyRetryInterval, nil
 	}
 	e.stopAbandoned = false
-	after, err := e.advance(ctx, cluster, stop)
+	nextDelay, err := e.advance(ctx, clusterID, stop)
 	if e.isIdle() {
-		e.run.EndPlan()
+		e.driver.EndPlan()
 	}
-	e.unlock(cluster)
+	e.unlockIfDone(clusterID)
 	if err != nil {
-		e.setWaitMessage(retryMessage(err))
+		e.setWaitMessage(describeRetry(err))
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
-	return after, nil
+	return nextDelay, nil
 }
 
 func (e *Engine) reportStalled() {
@@ -75,14 +76,14 @@ func (e *Engine) reportStalled() {
 	}
 }
 
-func (e *Engine) isIdle() bool { return e.current == nil && e.delegation == nil }
+func (e *Engine) isIdle() bool { return e.builtinPlan == nil && e.cruiseControlBatch == nil }
 
-// runningPlan is the plan in progress.
+// runningPlan is a batch that the builtin engine is executing. Each step of its proposal changes one partition.
 type runningPlan struct {
 	proposal  *proposal.Proposal
 	executor  *executor.Executor
 	plannedAt time.Time
-	// isStuck reports that nothing was in flight after the last turn although steps were left.
+	// isStuck reports that steps are left, but that no reassignment was in flight after the last call of Turn.
 	isStuck bool
 }
 
@@ -91,36 +92,36 @@ func (r *runningPlan) hasStep(p *observed.Partition) bool {
 	if r == nil {
 		return false
 	}
-	_, found := slices.BinarySearchFunc(r.proposal.Steps, p.Key(), func(s proposal.Step, of observed.TopicPartition) int {
-		return observed.Compare(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, of)
+	_, found := slices.BinarySearchFunc(r.proposal.Steps, p.Key(), func(s proposal.Step, target observed.TopicPartition) int {
+		return observed.Compare(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, target)
 	})
 	return found
 }
 
-// nextDue returns the cluster's ID, how long it is until the next request needs attention, and whether any request is open.
-func (e *Engine) nextDue(now time.Time) (cluster string, pause time.Duration, open bool) {
+// nextDueRequest returns the cluster's ID, how long it is until the next request needs attention, and whether any request is open.
+func (e *Engine) nextDueRequest(now time.Time) (clusterID string, delay time.Duration, hasOpenRequest bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.requests.dropExpired(now)
-	var due []time.Time
+	var dueTimes []time.Time
 	for _, r := range e.requests {
 		switch {
 		case !r.isOpen(now):
 		case e.engineName == apiv1.EngineCruiseControl:
-			due = append(due, now)
+			dueTimes = append(dueTimes, now)
 		case r.removal == nil:
-			due = append(due, r.retryAt)
+			dueTimes = append(dueTimes, r.retryAt)
 		default:
-			due = append(due, r.removal.dueAt)
+			dueTimes = append(dueTimes, r.removal.dueAt)
 			if r.addsReplicas {
-				due = append(due, r.retryAt)
+				dueTimes = append(dueTimes, r.retryAt)
 			}
 		}
 	}
-	if len(due) == 0 {
+	if len(dueTimes) == 0 {
 		return e.clusterID, 0, false
 	}
-	return e.clusterID, max(0, slices.MinFunc(due, time.Time.Compare).Sub(now)), true
+	return e.clusterID, max(0, slices.MinFunc(dueTimes, time.Time.Compare).Sub(now)), true
 }
 
 // setWaitMessage records why nothing is being copied.
@@ -130,19 +131,19 @@ func (e *Engine) setWaitMessage(why string) {
 	e.waitMessage = why
 }
 
-// advance does the work of one turn. The caller holds the cluster's lock for movers.
-func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
+// advance does the work of one call of Turn. The caller holds the cluster's lock for moving replicas.
+func (e *Engine) advance(ctx context.Context, clusterID string, stop bool) (time.Duration, error) {
 	e.refreshLimits(ctx)
-	endTurn, err := e.opts.Locks.BeginTurn(ctx, cluster)
+	endTurn, err := e.opts.Locks.BeginTurn(ctx, clusterID)
 	if err != nil {
 		return 0, err
 	}
 	defer endTurn()
-	_, isInterrupted := e.opts.Locks.InterruptedBy(cluster, e.holder().Name)
+	_, isInterrupted := e.opts.Locks.InterruptedBy(clusterID, e.lockHolder().Name)
 	stop = stop || isInterrupted || e.limits.Paused != ""
 	if e.isIdle() && stop {
 		e.setWaitMessage(e.limits.Paused)
-		return busyRetry, nil
+		return busyRetryInterval, nil
 	}
 	if !stop && !e.usesCruiseControl() {
 		if err := e.removeAndPlan(ctx); err != nil {
@@ -150,14 +151,14 @@ func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.D
 		}
 	}
 	switch {
-	case e.current != nil:
+	case e.builtinPlan != nil:
 		// The builtin plan has to end before Cruise Control takes over.
 		return e.advanceBuiltin(ctx, stop || e.usesCruiseControl())
 	case e.usesCruiseControl():
-		return e.advanceDelegation(ctx, stop)
+		return e.advanceCruiseControl(ctx, stop)
 	}
-	if _, pause, open := e.nextDue(e.opts.Clock.Now()); open {
-		return max(pause, time.Second), nil
+	if _, delay, hasOpenRequest := e.nextDueRequest(e.opts.Clock.Now()); hasOpenRequest {
+		return max(delay, time.Second), nil
 	}
 	return 0, nil
 }
@@ -171,28 +172,29 @@ func (e *Engine) removeAndPlan(ctx context.Context) error {
 	if e.usesCruiseControl() || !e.needsNewPlan(e.opts.Clock.Now()) {
 		return ctx.Err()
 	}
-	return e.plan(ctx)
+	return e.makeCombinedPlan(ctx)
 }
 
-func (e *Engine) usesCruiseControl() bool { return e.engineOr("") == apiv1.EngineCruiseControl }
+func (e *Engine) usesCruiseControl() bool { return e.engineNameOr("") == apiv1.EngineCruiseControl }
 
-// advanceBuiltin is the turn of the builtin engine.
+// advanceBuiltin lets the executor continue or stop the running plan, and cleans up if the plan has ended.
 func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
-	result := e.move(ctx, stop, moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
-		p, err := e.current.executor.Turn(ctx, settings)
-		// The executor reports the plan as out of date if a tenth of its steps no longer apply, for example because a topic
-		// was deleted. That would stop the run and cancel the copies of all topics. Hide it, and let the next plan drop the
-		// obsolete steps instead.
-		p.OutOfDate = false
-		if err != nil || p.State == executor.Running {
-			return p, err
-		}
-		if err := e.opts.Store.Save(ctx, nil); err != nil {
-			return p, fmt.Errorf("delete the finished plan: %w", err)
-		}
-		e.endPlan(p)
-		return p, nil
-	}})
+	result := e.driveEngine(ctx, stop,
+		moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
+			p, err := e.builtinPlan.executor.Turn(ctx, settings)
+			// The executor reports the plan as out of date if a tenth of its steps no longer apply, for example because a topic
+			// was deleted. That would stop the plan and cancel the copies of all topics. Clear the flag, and let the next plan
+			// drop the obsolete steps instead.
+			p.OutOfDate = false
+			if err != nil || p.State == executor.Running {
+				return p, err
+			}
+			if err := e.opts.Store.Save(ctx, nil); err != nil {
+				return p, fmt.Errorf("delete the finished plan: %w", err)
+			}
+			e.endPlan(p)
+			return p, nil
+		}})
 	if result.Err != nil || e.isIdle() {
 		return time.Second, result.Err
 	}
@@ -205,28 +207,29 @@ func (e *Engine) needsNewPlan(now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for topic, r := range e.requests {
-		if e.current == nil && r.needsCopies(now) || e.current != nil && e.current.isOutdatedBy(topic, r, now) {
+		if e.builtinPlan == nil && r.needsCopies(now) || e.builtinPlan != nil && e.builtinPlan.isOutdatedBy(topic, r, now) {
 			return true
 		}
 	}
-	return e.current != nil && e.current.isStuck && now.Sub(e.current.plannedAt) >= replanInterval
+	return e.builtinPlan != nil && e.builtinPlan.isStuck && now.Sub(e.builtinPlan.plannedAt) >= replanInterval
 }
 
-// isOutdatedBy reports whether the running plan has to be replaced because of a request:
+// isOutdatedBy reports whether the running plan has to be replaced because of a request. There are three cases:
 //   - The request is part of the plan, but has expired because nobody polls it. Its remaining steps should not begin.
-//   - The request is new, and the plan has a factor for the same topic, which it supersedes.
+//   - The request is new, and supersedes a change of the same topic in the plan.
 //   - The request is new and needs copies, and the plan is at least replanInterval old.
 func (r *runningPlan) isOutdatedBy(topic string, request *request, now time.Time) bool {
 	if request.isPlanned {
 		return request.endedAt.IsZero() && !request.isOpen(now)
 	}
-	_, known := r.proposal.Operation.Factors[topic]
-	return request.isOpen(now) && (known || request.needsCopies(now) && now.Sub(r.plannedAt) >= replanInterval)
+	_, topicIsInPlan := r.proposal.Operation.Factors[topic]
+	return request.isOpen(now) && (topicIsInPlan || request.needsCopies(now) && now.Sub(r.plannedAt) >= replanInterval)
 }
 
-// recordProgress remembers, by topic, what the steps wait for.
+// recordProgress saves the executor's progress for PollReplicas and Turn: what each topic waits for, and whether copies are
+// stuck.
 func (e *Engine) recordProgress(p executor.Progress) {
-	e.current.isStuck = p.InFlight == 0 && len(p.Waits) > 0
+	e.builtinPlan.isStuck = p.InFlight == 0 && len(p.Waits) > 0
 	e.stalledCopies = p.Stalled
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -234,17 +237,18 @@ func (e *Engine) recordProgress(p executor.Progress) {
 	e.topicWaits = p.TopicWaits
 }
 
-// endPlan records the end of a run. Requests that were stopped or have failed stay open.
+// endPlan records the end of the running plan. If the plan was stopped or has failed, its requests stay open, so that they are
+// tried again.
 func (e *Engine) endPlan(p executor.Progress) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
 	e.waitMessage = ""
 	e.topicWaits = nil
-	e.current = nil
+	e.builtinPlan = nil
 	retryAt := now
 	if p.State == executor.Failed {
-		retryAt = now.Add(e.run.Postpone())
+		retryAt = now.Add(e.driver.Postpone())
 	}
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range e.requests {
@@ -260,16 +264,18 @@ func (e *Engine) endPlan(p executor.Progress) {
 	}
 }
 
-// move runs one turn of the builtin engine or of Cruise Control, and reports throttles or reassignments that a run leaves
+// driveEngine calls the builtin engine or Cruise Control once, and reports throttles or reassignments that a batch leaves
 // behind. Unlike a rebalance, it does not call moves.Run.Verify at the end, because PollReplicas checks the result of each
 // topic separately.
-func (e *Engine) move(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
-	result := e.run.Move(ctx, engine, executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
+func (e *Engine) driveEngine(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
+	result := e.driver.Move(ctx, engine,
+		executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
 	e.stopAbandoned = result.State == moves.Abandoned
-	if left := result.LeftBehind(); left != "" && (e.isIdle() || e.stopAbandoned && !e.abandonmentReported) {
-		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", e.opts.Name, "warning", left)
+	if leftovers := result.LeftBehind(); leftovers != "" && (e.isIdle() || e.stopAbandoned && !e.abandonmentReported) {
+		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind",
+			"cluster", e.opts.Name, "warning", leftovers)
 		if e.opts.LeftBehind != nil {
-			e.opts.LeftBehind(ctx, left)
+			e.opts.LeftBehind(ctx, leftovers)
 		}
 	}
 	e.abandonmentReported = e.stopAbandoned

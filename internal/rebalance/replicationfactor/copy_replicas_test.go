@@ -31,7 +31,7 @@ func TestFactorChangeWaitsForARunningRebalanceAndReportsTheWait(t *testing.T) {
 }
 
 // The removal of a broker must not wait until terabytes were copied.
-func TestRunningFactorChangeCancelsItsCopiesForARebalanceAndResumesAfterwards(t *testing.T) {
+func TestRebalanceInterruptsARunningFactorChangeWhichResumesAfterward(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 300*gb, []int32{0}, []int32{1})
 	session := e.begin("t", 2)
@@ -198,7 +198,7 @@ func TestFactorChangeFinishesIfTheOperatorRestartsEveryMinute(t *testing.T) {
 }
 
 // The KafkaTopic may be gone, or be as before, while the operator was down.
-func TestStartedFactorChangeCleansUpAfterARestartTopicDeletionOrKafkaOutage(t *testing.T) {
+func TestInterruptedFactorChangeLeavesNoThrottlesOrStoredPlanBehind(t *testing.T) {
 	for name, then := range map[string]func(*engine){
 		"the process is another one": func(e *engine) { e.restart() },
 		"the topic was deleted":      func(e *engine) { e.kafka.Delete("a") },
@@ -307,7 +307,7 @@ func TestWaitingFactorChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Unknown)
 }
 
-func TestNewReplicationFactorReplacesOneThatStillWaitsForTheSameTopic(t *testing.T) {
+func TestSecondFactorChangeOfATopicReplacesAFirstThatHasNotStarted(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.topic("large", 300*gb, []int32{0})
@@ -321,7 +321,7 @@ func TestNewReplicationFactorReplacesOneThatStillWaitsForTheSameTopic(t *testing
 	e.wantFactor("t", 2)
 }
 
-func TestRunningReassignmentIsNotReplaced(t *testing.T) {
+func TestNewFactorIsRefusedWhileTheTopicIsStillBeingReassigned(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", 50*gb, []int32{0}, []int32{1})
 	e.begin("t", 2)
@@ -340,7 +340,7 @@ func TestRunningReassignmentIsNotReplaced(t *testing.T) {
 }
 
 // A topic that comes while another one is being copied for hours becomes part of the run.
-func TestFactorChangeOfASmallTopicDoesNotWaitForThatOfALargeOne(t *testing.T) {
+func TestFactorIncreaseOfASmallTopicDoesNotWaitForALargeTopic(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("large", 300*gb, []int32{0}, []int32{1})
 	e.topic("small", gb, []int32{2})
@@ -420,7 +420,7 @@ func TestFencedBrokerIsNotAskedForItsLogDirsOrConfig(t *testing.T) {
 	}
 }
 
-func TestFailedKafkaCallFailsTheFactorChangeRequestForAllItsTopics(t *testing.T) {
+func TestChangeReplicasFailsForAllTopicsIfTheClusterCannotBeRead(t *testing.T) {
 	passing := errors.New("no answer")
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
@@ -458,7 +458,7 @@ func TestErrorAboutManyPartitionsNamesOnlyTheFirstTen(t *testing.T) {
 
 // Whoever owns a topic chooses its replication factor: one that would take minutes to plan
 // keeps no other from being changed.
-func TestATopicThatTakesTooLongToPlanFailsAlone(t *testing.T) {
+func TestTopicThatIsTooLargeToPlanDoesNotBlockOtherTopics(t *testing.T) {
 	e := newEngine(t, 200)
 	e.topic("huge", 1, slices.Repeat([][]int32{{0}}, 100_000)...)
 	e.topic("t", gb, []int32{0})
@@ -578,7 +578,7 @@ func TestFactorChangeDeniedByAnACLReleasesTheClusterLockAndIsRetriedLater(t *tes
 	e.wantFactor("t", 2)
 }
 
-func TestStalledCopyIsReported(t *testing.T) {
+func TestNewReplicaThatStopsFetchingIsReportedAsStalled(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 2)

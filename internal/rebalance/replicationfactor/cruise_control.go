@@ -21,109 +21,114 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// If a cluster uses Cruise Control, the Engine delegates changes of replication factors to it. The Engine keeps a request
-// for each topic that should change, and combines several requests into a run, which is one task of Cruise Control. Each
-// call of Engine.Turn, a turn, starts or polls that task.
+// If a cluster uses Cruise Control, the Engine has Cruise Control change its replication factors. The Engine keeps a request
+// for each topic that should change, which is open until it has ended or expired. It combines several requests into a batch,
+// which becomes one task of Cruise Control. Each call of Engine.Turn starts or polls that task.
 
 const (
-	// maxDelegated is the most topics that one run may have.
-	maxDelegated = 1000
+	// maxTopicsPerBatch is the largest number of topics in one task of Cruise Control.
+	maxTopicsPerBatch = 1000
 )
 
-// delegation is a run that Cruise Control executes. Its exported fields are stored as JSON, so that the run survives a
-// restart.
-type delegation struct {
+// cruiseControlBatch is a set of topics that Cruise Control changes in one task. Its exported fields are stored as JSON, so
+// that the batch survives a restart.
+type cruiseControlBatch struct {
 	ClusterID string
+	// At is the address of Cruise Control.
 	At        cruisecontrol.Location
 	ID        string
 	Factors   map[string]int16
 	RackAware bool
-	// Adds reports that the topics get replicas; otherwise they only lose some.
+	// Adds is true if the batch adds replicas, and false if it only removes replicas.
 	Adds bool
 
-	// reverted reports that the change of one of the run's topics was withdrawn, so that topic must keep its replicas.
-	// Engine.mu guards it.
-	reverted  bool
-	execution *ccexecutor.Execution
-	// answeredAt is the time of the last turn without an error.
-	answeredAt time.Time
-	// sameCluster reports that a dry run has confirmed that Cruise Control serves this Kafka cluster. dryRunTask is the ID
+	// isWithdrawn reports that the user has taken back the change of a topic in the batch, so that topic must keep its
+	// replicas. Engine.mu guards it.
+	isWithdrawn bool
+	execution   *ccexecutor.Execution
+	// lastAnswerAt is when Cruise Control was last polled without an error.
+	lastAnswerAt time.Time
+	// isClusterVerified reports that a dry run has confirmed that Cruise Control serves this Kafka cluster. dryRunTask is the ID
 	// of the dry run's task while Cruise Control is still computing it.
-	sameCluster bool
-	dryRunTask  string
+	isClusterVerified bool
+	dryRunTask        string
 }
 
-func (d *delegation) request() cruisecontrol.Request {
-	return cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware}
+func (batch *cruiseControlBatch) request() cruisecontrol.Request {
+	return cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: batch.Factors, RackAware: batch.RackAware}
 }
 
-// useDelegation makes a delegation the current run. begun says whether Cruise Control may already have received it. The
-// caller holds e.mu.
-func (e *Engine) useDelegation(d *delegation, begun bool) {
-	d.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(d.At), Kafka: e.kafka, Clock: e.opts.Clock, ID: d.ID, Begun: begun}
-	d.answeredAt = e.opts.Clock.Now()
-	e.delegation = d
+// setCurrentBatch makes batch the one that Engine.Turn works on. begun says whether Cruise Control may already have received
+// the batch. The caller holds e.mu.
+func (e *Engine) setCurrentBatch(batch *cruiseControlBatch, begun bool) {
+	batch.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(batch.At),
+		Kafka: e.kafka, Clock: e.opts.Clock, ID: batch.ID, Begun: begun}
+	batch.lastAnswerAt = e.opts.Clock.Now()
+	e.cruiseControlBatch = batch
 	e.engineName = apiv1.EngineCruiseControl
 }
 
-// enqueue records a request for each topic of the change that Cruise Control can take now, and fails the other topics. It
-// needs no plan, because Cruise Control chooses the replicas to add and to remove.
-func (e *Engine) enqueue(c *change, v planInput) {
+// enqueueForCruiseControl handles a call of ChangeReplicas. It records a request for each topic that Cruise Control can change
+// now, and fails the other topics. It needs no plan, because Cruise Control chooses the replicas to add and to remove.
+func (e *Engine) enqueueForCruiseControl(c *changeCall, input planInput) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
 	for name, factor := range c.factorsToPlan() {
-		if why := v.cruiseControlObstacle(c.topics[name], factor); why != "" {
+		if why := input.cruiseControlObstacle(c.topics[name], factor); why != "" {
 			delete(e.requests, name)
-			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
+			c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
-		// Cruise Control does not use the field removal. It is set in case the cluster switches to the builtin engine while
-		// the request is open.
-		e.requests[name] = &request{session: session{c.topics[name].ID, factor}, addsReplicas: grows(c.topics[name], factor), removal: newRemoval(), requestedAt: now, polledAt: now}
+		// Cruise Control does not use the field removal. It is set in case the cluster stops using Cruise Control while the
+		// request is open, so that Sluice has to remove the replicas itself.
+		e.requests[name] = &request{changeID: changeID{c.topics[name].ID, factor},
+			addsReplicas: needsMoreReplicas(c.topics[name], factor), removal: newRemoval(), requestedAt: now, polledAt: now}
 	}
 }
 
-func grows(topic observed.Topic, factor int16) bool {
+func needsMoreReplicas(topic observed.Topic, factor int16) bool {
 	return slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(targetAssignment(&p)) < int(factor) })
 }
 
 // cruiseControlObstacle says why Cruise Control must not be asked to change a topic to the given factor now. It returns ""
 // if nothing prevents that.
-func (v planInput) cruiseControlObstacle(topic observed.Topic, factor int16) string {
-	adds := grows(topic, factor)
-	running := 0
-	for _, b := range v.Brokers {
-		if adds && b.Cordoned {
+func (input planInput) cruiseControlObstacle(topic observed.Topic, factor int16) string {
+	addsReplicas := needsMoreReplicas(topic, factor)
+	runningBrokers := 0
+	for _, b := range input.Brokers {
+		if addsReplicas && b.Cordoned {
 			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
 		}
 		if !b.Fenced {
-			running++
+			runningBrokers++
 		}
 	}
 	for i := range topic.Partitions {
-		if why := v.keepsCordoned(&topic.Partitions[i], int(factor)); why != "" {
+		if why := input.describeKeptCordonedReplica(&topic.Partitions[i], int(factor)); why != "" {
 			return why
 		}
 	}
-	if int(factor) > running {
-		return fmt.Sprintf("%d replicas need as many brokers, but the cluster has %d running", factor, running)
+	if int(factor) > runningBrokers {
+		return fmt.Sprintf("%d replicas need as many brokers, but the cluster has %d running", factor, runningBrokers)
 	}
 	return ""
 }
 
-// keepsCordoned returns a message if Cruise Control would keep a replica on a cordoned broker when it lowers the factor,
-// and "" otherwise. Cruise Control keeps the leader and then the first replicas of the assignment
-// (ClusterModel.createOrDeleteReplicas). Kafka refuses an assignment with a cordoned broker. Cruise Control mistakes that
-// refusal for a dead broker, and stops the whole task (Executor.handleDeadInterBrokerReplicaTasks).
-func (v planInput) keepsCordoned(p *observed.Partition, factor int) string {
+// describeKeptCordonedReplica returns a message if Cruise Control would keep a replica on a cordoned broker when it lowers the
+// factor, and "" otherwise. Cruise Control keeps the leader and then the first replicas of the assignment
+// (ClusterModel.createOrDeleteReplicas).
+//
+// Kafka refuses an assignment with a cordoned broker. Cruise Control mistakes that refusal for a dead broker, and stops the
+// whole task (Executor.handleDeadInterBrokerReplicaTasks).
+func (input planInput) describeKeptCordonedReplica(p *observed.Partition, factor int) string {
 	if len(targetAssignment(p)) <= factor {
 		return ""
 	}
 	leader := []int32{p.Leader}
-	kept := slices.Concat(leader, brokerids.Without(targetAssignment(p), leader))[:factor]
-	for _, b := range v.Brokers {
-		if v.cordonedInKafka[b.ID] && slices.Contains(kept, b.ID) {
+	keptReplicas := slices.Concat(leader, brokerids.Without(targetAssignment(p), leader))[:factor]
+	for _, b := range input.Brokers {
+		if input.cordonedInKafka[b.ID] && slices.Contains(keptReplicas, b.ID) {
 			return fmt.Sprintf("Cruise Control would keep the replica of partition %d on broker %d, which is %s, and Kafka refuses that; %s",
 				p.ID, b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
 		}
@@ -131,13 +136,14 @@ func (v planInput) keepsCordoned(p *observed.Partition, factor int) string {
 	return ""
 }
 
-// whyUnsafeToDelegate says why Cruise Control must not lower a topic's factor now, or returns "". Cruise Control chooses
+// whyUnsafeForCruiseControl says why Cruise Control must not lower a topic's factor now, or returns "". Cruise Control chooses
 // which replicas stay, so every replica must be in the ISR.
-func (l *recheck) whyUnsafeToDelegate(name string, topic observed.Topic, factor int16) string {
-	var reasons []reason
+func (r *recheck) whyUnsafeForCruiseControl(name string, topic observed.Topic, factor int16) string {
+	var reasons []partitionsReason
 	for i := range topic.Partitions {
 		if p := &topic.Partitions[i]; len(targetAssignment(p)) > int(factor) {
-			if why := l.whyUnsafeToRemove(&proposal.Step{Topic: name, TopicID: topic.ID, Partition: p.ID, From: p.Replicas, To: p.Replicas}); why != "" {
+			if why := r.whyUnsafeToRemove(
+				&proposal.Step{Topic: name, TopicID: topic.ID, Partition: p.ID, From: p.Replicas, To: p.Replicas}); why != "" {
 				reasons = addReason(reasons, p.ID, why)
 			}
 		}
@@ -148,30 +154,32 @@ func (l *recheck) whyUnsafeToDelegate(name string, topic observed.Topic, factor 
 	return "Cruise Control could keep any of the replicas; " + describeReasons(reasons)
 }
 
-// nextDelegation returns a run of the oldest requests that Cruise Control can execute now. It ends the requests that Cruise
-// Control cannot execute, because one such topic would make Cruise Control refuse the whole run.
-func (e *Engine) nextDelegation(ctx context.Context) (*delegation, error) {
-	v, err := e.observe(ctx, topicSubset{Kafka: e.kafka})
+// buildNextBatch returns a batch of the oldest requests that Cruise Control can execute now. It ends the requests that Cruise
+// Control cannot execute, because one such topic would make Cruise Control refuse the whole batch.
+func (e *Engine) buildNextBatch(ctx context.Context) (*cruiseControlBatch, error) {
+	input, err := e.readPlanInput(ctx, topicSubset{Kafka: e.kafka})
 	if err != nil {
 		return nil, err
 	}
-	d := &delegation{ClusterID: v.ClusterID, At: v.limits.CruiseControl, RackAware: v.limits.RackAware, Factors: map[string]int16{}}
-	names := e.nextTopics()
-	if d.At.URL == "" || len(names) == 0 {
-		return d, nil
+	batch := &cruiseControlBatch{ClusterID: input.ClusterID, At: input.limits.CruiseControl,
+		RackAware: input.limits.RackAware, Factors: map[string]int16{}}
+	names := e.topicsForNextBatch()
+	if batch.At.URL == "" || len(names) == 0 {
+		return batch, nil
 	}
 	topics, err := e.kafka.TopicPartitions(ctx, names)
 	if err != nil {
 		return nil, err
 	}
-	check, err := e.recheck(ctx, v.Snapshot)
+	check, err := e.recheck(ctx, input.Snapshot)
 	if err == nil {
-		e.addTopics(d, names, topics, v, check)
+		e.addTopicsToBatch(batch, names, topics, input, check)
 	}
-	return d, err
+	return batch, err
 }
 
-func (e *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v planInput, check *recheck) {
+func (e *Engine) addTopicsToBatch(batch *cruiseControlBatch, names []string,
+	topics map[string]observed.Value[observed.Topic], input planInput, check *recheck) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -182,23 +190,26 @@ func (e *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 		case r == nil || !r.isOpen(now):
 		case !known || topic.ID != r.topicID:
 			delete(e.requests, name) // The topic is unreadable or was recreated. The caller requests the change again if needed.
-		case r.goalIsMet(name, topic):
+		case r.isFactorReached(name, topic):
 			r.end("", now)
 		default:
-			if why := cmp.Or(v.cruiseControlObstacle(topic, r.factor), check.whyUnsafeToDelegate(name, topic, r.factor)); why != "" {
+			if why := cmp.Or(input.cruiseControlObstacle(topic, r.factor),
+				check.whyUnsafeForCruiseControl(name, topic, r.factor)); why != "" {
 				r.end(why, now)
 				continue
 			}
-			d.Factors[name] = r.factor
-			d.Adds = d.Adds || grows(topic, r.factor)
+			batch.Factors[name] = r.factor
+			batch.Adds = batch.Adds || needsMoreReplicas(topic, r.factor)
 		}
 	}
 }
 
-// nextTopics returns the topics for the next run, the oldest requests first. After a run has failed, its topics are tried
-// in halves until the topic that causes the failure is found. Topics that lose replicas never share a run with topics that
-// gain replicas. Withdrawing a removal stops its whole run, which would cancel the copies of the other topics.
-func (e *Engine) nextTopics() []string {
+// topicsForNextBatch returns the topics for the next batch, the oldest requests first. After a batch has failed, its topics
+// are tried in halves until the topic that causes the failure is found.
+//
+// Topics that lose replicas never share a batch with topics that gain replicas. If the user takes back a removal, its whole
+// batch is stopped, which would cancel the copies of the other topics.
+func (e *Engine) topicsForNextBatch() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -209,30 +220,30 @@ func (e *Engine) nextTopics() []string {
 	slices.SortFunc(names, func(x, y string) int {
 		return cmp.Or(e.requests[x].requestedAt.Compare(e.requests[y].requestedAt), strings.Compare(x, y))
 	})
-	first := e.requests[names[0]]
-	names = slices.DeleteFunc(names, func(name string) bool { return e.requests[name].addsReplicas != first.addsReplicas })
-	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
+	oldest := e.requests[names[0]]
+	names = slices.DeleteFunc(names, func(name string) bool { return e.requests[name].addsReplicas != oldest.addsReplicas })
+	return names[:min(len(names), cmp.Or(oldest.batchSize, maxTopicsPerBatch))]
 }
 
-// delegate builds the next run from the open requests, stores it, and makes it current. It replaces a run that has not
-// begun if the requested factors have changed since.
-func (e *Engine) delegate(ctx context.Context) error {
-	d, err := e.nextDelegation(ctx)
+// storeNextBatch builds the next batch from the open requests, stores it, and makes it current. If the current batch has not
+// begun and the requested factors have changed, the new batch replaces it.
+func (e *Engine) storeNextBatch(ctx context.Context) error {
+	batch, err := e.buildNextBatch(ctx)
 	if err != nil {
 		return err
 	}
-	if len(d.Factors) == 0 {
-		defer e.selectEngine(d.ClusterID, Limits{CruiseControl: d.At})
-		return e.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+	if len(batch.Factors) == 0 {
+		defer e.selectEngine(batch.ClusterID, Limits{CruiseControl: batch.At})
+		return e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
-	if last := e.delegation; last != nil && last.At == d.At {
-		if maps.Equal(last.Factors, d.Factors) {
+	if previous := e.cruiseControlBatch; previous != nil && previous.At == batch.At {
+		if maps.Equal(previous.Factors, batch.Factors) {
 			return nil
 		}
-		d.sameCluster = last.sameCluster
+		batch.isClusterVerified = previous.isClusterVerified
 	}
-	d.ID = fmt.Sprint(e.holder().Name, e.opts.Clock.Now().UnixNano())
-	data, err := json.Marshal(d)
+	batch.ID = fmt.Sprint(e.lockHolder().Name, e.opts.Clock.Now().UnixNano())
+	data, err := json.Marshal(batch)
 	if err == nil {
 		err = e.opts.Store.Save(ctx, data)
 	}
@@ -241,32 +252,32 @@ func (e *Engine) delegate(ctx context.Context) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for name, factor := range d.Factors { // Catch calls of Withdraw that came while the run was being stored.
+	for name, factor := range batch.Factors { // Catch calls of Withdraw that came while the batch was being stored.
 		if r := e.requests[name]; r == nil || r.factor != factor {
-			d.reverted = true
+			batch.isWithdrawn = true
 		}
 	}
-	e.useDelegation(d, false)
+	e.setCurrentBatch(batch, false)
 	return nil
 }
 
-// prepareDelegation builds the next run, and confirms with a dry run that Cruise Control serves this cluster. The dry run
-// may take long, so the loop then builds the run again, which checks the replicas once more.
-func (e *Engine) prepareDelegation(ctx context.Context) error {
+// prepareBatch builds the next batch, and confirms with a dry run that Cruise Control serves this cluster. The dry run may
+// take long, so the batch is built again afterward, which checks the replicas once more.
+func (e *Engine) prepareBatch(ctx context.Context) error {
 	for {
-		if err := e.delegate(ctx); err != nil {
+		if err := e.storeNextBatch(ctx); err != nil {
 			return err
 		}
-		d := e.delegation
-		if d == nil || d.sameCluster || d.execution.Begun {
+		batch := e.cruiseControlBatch
+		if batch == nil || batch.isClusterVerified || batch.execution.Begun {
 			return nil
 		}
-		err := e.dryRun(ctx, d)
+		err := e.verifyClusterByDryRun(ctx, batch)
 		if errors.Is(err, errOtherCluster) {
-			e.refuseAll(d, err.Error())
+			e.failAllRequests(batch, err.Error())
 		}
 		if errors.Is(err, errOtherCluster) || errors.Is(err, cruisecontrol.ErrRefused) {
-			return e.endDelegation(ctx, executor.Progress{State: executor.Failed, Note: err.Error()})
+			return e.endBatch(ctx, executor.Progress{State: executor.Failed, Note: err.Error()})
 		}
 		if err != nil {
 			return err
@@ -274,95 +285,98 @@ func (e *Engine) prepareDelegation(ctx context.Context) error {
 	}
 }
 
-// refuseAll ends all requests of a run with the same reason. It is for failures that no single topic causes, so that trying
-// the topics in halves would not help.
-func (e *Engine) refuseAll(d *delegation, why string) {
+// failAllRequests ends all requests of a batch with the same reason. It is for failures that no single topic causes, where a
+// retry with smaller batches would not help.
+func (e *Engine) failAllRequests(batch *cruiseControlBatch, why string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for name, factor := range d.Factors {
+	for name, factor := range batch.Factors {
 		if r := e.requests[name]; r != nil && r.factor == factor {
 			r.end(why, e.opts.Clock.Now())
 		}
 	}
 }
 
-// advanceDelegation does one turn with Cruise Control: it starts the next run, or polls or stops the current one. If Cruise
-// Control has forgotten a task, for example after a restart, the same run is not sent again, because users may have changed
-// their topics since. A new run is built instead.
-func (e *Engine) advanceDelegation(ctx context.Context, stop bool) (time.Duration, error) {
-	if !stop && (e.delegation == nil || !e.delegation.execution.Begun) {
-		if err := e.prepareDelegation(ctx); err != nil {
-			return e.delegationFailed(ctx, err)
+// advanceCruiseControl starts the next batch, or polls or stops the current one. If Cruise Control has forgotten a task, for
+// example after a restart, the same batch is not sent again, because users may have changed their topics since. A new batch is
+// built instead.
+func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Duration, error) {
+	if !stop && (e.cruiseControlBatch == nil || !e.cruiseControlBatch.execution.Begun) {
+		if err := e.prepareBatch(ctx); err != nil {
+			return e.handleBatchError(ctx, err)
 		}
 	}
-	d := e.delegation
-	if d == nil {
+	batch := e.cruiseControlBatch
+	if batch == nil {
 		return ccexecutor.Interval, nil
 	}
 	turn := func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
-		p, err := d.execution.Turn(ctx, ccexecutor.Order{Request: d.request(), Stop: settings.Stop, Withdrawn: d.execution.Begun})
+		p, err := batch.execution.Turn(ctx,
+			ccexecutor.Order{Request: batch.request(), Stop: settings.Stop, Withdrawn: batch.execution.Begun})
 		if err != nil {
 			return p, err
 		}
-		d.answeredAt = e.opts.Clock.Now()
+		batch.lastAnswerAt = e.opts.Clock.Now()
 		if p.State != executor.Running {
-			err = e.endDelegation(ctx, p)
+			err = e.endBatch(ctx, p)
 		}
 		return p, err
 	}
-	result := e.move(ctx, stop || e.mustStopDelegation(ctx, d), moves.Engine{Turn: turn, IsCruiseControl: true})
+	result := e.driveEngine(ctx, stop || e.mustStopBatch(ctx, batch), moves.Engine{Turn: turn, IsCruiseControl: true})
 	switch {
 	case result.Err != nil:
-		return e.delegationFailed(ctx, result.Err)
+		return e.handleBatchError(ctx, result.Err)
 	case e.isIdle():
 		return ccexecutor.Interval, nil
 	}
 	e.stalledCopies = result.Progress.Stalled
-	e.setWaitMessage(noteOf(result.Progress))
+	e.setWaitMessage(describeWait(result.Progress))
 	return result.Again, nil
 }
 
-// mustStopDelegation reports whether a run would remove replicas that are desired again, or could add some to a broker
-// that was cordoned since it began.
-func (e *Engine) mustStopDelegation(ctx context.Context, d *delegation) bool {
-	if d.Adds {
+// mustStopBatch reports whether a running batch has become unsafe. A batch that adds replicas must stop once a broker is
+// cordoned, because Cruise Control could put replicas there. A batch that removes replicas must stop once the user takes back
+// the change of one of its topics.
+func (e *Engine) mustStopBatch(ctx context.Context, batch *cruiseControlBatch) bool {
+	if batch.Adds {
 		limits, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
 		return len(limits.Cordons) > 0
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return d.reverted
+	return batch.isWithdrawn
 }
 
-func noteOf(p executor.Progress) string {
+func describeWait(p executor.Progress) string {
 	if len(p.Waits) > 0 {
 		return p.Waits[0].Message
 	}
 	return p.Note
 }
 
-// delegationFailed handles an error of a turn. If the error comes from Cruise Control, the run is kept and tried again. The
-// run is given up only if Cruise Control has not answered for moves.UnansweredStopLimit, and the cluster no longer uses
-// that Cruise Control. Other errors are returned.
-func (e *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
-	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || e.delegation == nil {
+// handleBatchError returns errors that do not come from Cruise Control. After an error of Cruise Control, it keeps the batch
+// to try again. It gives the batch up only if both of these are true: Cruise Control has not answered for
+// moves.UnansweredStopLimit, and the cluster no longer uses that Cruise Control.
+func (e *Engine) handleBatchError(ctx context.Context, err error) (time.Duration, error) {
+	if _, isFromCruiseControl := errors.AsType[cruisecontrol.Error](err); !isFromCruiseControl || e.cruiseControlBatch == nil {
 		return 0, err
 	}
 	e.setWaitMessage(err.Error())
-	if e.opts.Clock.Since(e.delegation.answeredAt) <= moves.UnansweredStopLimit {
+	if e.opts.Clock.Since(e.cruiseControlBatch.lastAnswerAt) <= moves.UnansweredStopLimit {
 		return ccexecutor.Interval, nil
 	}
 	limits, err := e.opts.Limits(ctx)
-	if err == nil && limits.CruiseControl != e.delegation.At {
-		err = e.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+	if err == nil && limits.CruiseControl != e.cruiseControlBatch.At {
+		err = e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
 	return ccexecutor.Interval, err
 }
 
-// endDelegation records the end of a run, if there is one. Requests that were stopped stay open.
-func (e *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
-	d := e.delegation
-	if d == nil {
+// endBatch records the end of the current batch, if there is one. If the batch was stopped, its requests stay open. If a batch
+// of several topics has failed, they are tried again in batches of half the size.
+func (e *Engine) endBatch(ctx context.Context, p executor.Progress) error {
+	batch := e.cruiseControlBatch
+	if batch == nil {
 		return nil
 	}
 	if err := e.opts.Store.Save(ctx, nil); err != nil {
@@ -370,17 +384,17 @@ func (e *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.delegation = nil
+	e.cruiseControlBatch = nil
 	e.waitMessage = ""
-	for name, factor := range d.Factors {
+	for name, factor := range batch.Factors {
 		switch r := e.requests[name]; {
 		case r == nil || r.factor != factor || !r.endedAt.IsZero() || p.State == executor.Stopped:
 		case p.State == executor.Done:
 			r.end("", e.opts.Clock.Now())
-		case len(d.Factors) == 1:
+		case len(batch.Factors) == 1:
 			r.end(p.Note, e.opts.Clock.Now())
 		default:
-			r.batchSize = (len(d.Factors) + 1) / 2
+			r.batchSize = (len(batch.Factors) + 1) / 2
 		}
 	}
 	return nil

@@ -80,7 +80,7 @@ func TestFactorChangeWaitsForAnUnavailableOrBusyCruiseControlAndReportsWhy(t *te
 	}
 }
 
-func TestATopicThatCruiseControlRefusesFailsAlone(t *testing.T) {
+func TestTopicRefusedByCruiseControlDoesNotBlockOtherTopics(t *testing.T) {
 	for _, slow := range []bool{false, true} {
 		e := newEngine(t, 3)
 		e.withCruiseControl().Fail(stub.Fault{Refusal: "topic-configuration-rf-too-high", RefusedTopic: "t2", Slow: slow})
@@ -104,7 +104,7 @@ func TestATopicThatCruiseControlRefusesFailsAlone(t *testing.T) {
 	}
 }
 
-func TestCruiseControlAddsNoReplicasDuringACordon(t *testing.T) {
+func TestCruiseControlAddsNoReplicasWhileABrokerIsCordoned(t *testing.T) {
 	e := newEngine(t, 4)
 	e.withCruiseControl()
 	e.topic("higher", gb, []int32{0})
@@ -156,7 +156,7 @@ func TestFactorDecreaseWithdrawnJustBeforeTheCruiseControlRequestRemovesNoReplic
 	e.wantFactor("mistake", 3)
 }
 
-func TestCruiseControlRemovesNoReplicasWhileOneIsOutOfSync(t *testing.T) {
+func TestCruiseControlDoesNotLowerTheFactorWhileAReplicaIsOutOfSync(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("t", gb, []int32{0, 1, 2})
@@ -216,7 +216,7 @@ func TestCruiseControlFactorChangeStopsForARebalanceAndResumesAfterwards(t *test
 	e.wantFactor("t", 2)
 }
 
-func TestAfterSwitchingToTheBuiltinEngineFactorChangesWaitForCruiseControlsRunningTask(t *testing.T) {
+func TestRunningCruiseControlTaskDelaysFactorChangesAfterCruiseControlIsDisabled(t *testing.T) {
 	for _, fault := range []stub.Fault{{}, {Down: true}} {
 		e := newEngine(t, 3)
 		balancer := e.withCruiseControl()
@@ -238,7 +238,7 @@ func TestAfterSwitchingToTheBuiltinEngineFactorChangesWaitForCruiseControlsRunni
 	}
 }
 
-func TestCruiseControlWaitsForTheBuiltinEngineToStop(t *testing.T) {
+func TestSwitchingToCruiseControlDuringAFactorIncreaseLeavesNoThrottlesBehind(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("first", 10*gb, []int32{0})
 	e.topic("second", gb, []int32{0})

@@ -20,14 +20,15 @@ import (
 // its cluster. A misconfigured Cruise Control would change topics of the same name in another cluster.
 var errOtherCluster = errors.New("no replicas are changed, because Cruise Control may serve another Kafka cluster")
 
-// dryRun finds out whether Cruise Control serves this cluster, before it executes anything.
-func (e *Engine) dryRun(ctx context.Context, d *delegation) error {
-	result, err := d.execution.CruiseControl.Submit(ctx, d.request(), d.dryRunTask)
+// verifyClusterByDryRun checks that Cruise Control serves this Kafka cluster, before it is asked to change a batch of topics.
+// It sends the batch as a dry run, and compares the brokers in the response with those in Kafka.
+func (e *Engine) verifyClusterByDryRun(ctx context.Context, batch *cruiseControlBatch) error {
+	result, err := batch.execution.CruiseControl.Submit(ctx, batch.request(), batch.dryRunTask)
 	if errors.Is(err, cruisecontrol.ErrPending) {
-		d.dryRunTask = result.Task
+		batch.dryRunTask = result.Task
 		return err
 	}
-	d.dryRunTask = ""
+	batch.dryRunTask = ""
 	if err != nil {
 		return err
 	}
@@ -43,39 +44,41 @@ func (e *Engine) dryRun(ctx context.Context, d *delegation) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(sameHosts(limits, result), sameBrokers(registration, partitions, result)); err != nil {
+	if err := cmp.Or(checkBrokerHosts(limits, result), checkBrokerIDs(registration, partitions, result)); err != nil {
 		return fmt.Errorf("%w: %w", errOtherCluster, err)
 	}
-	d.sameCluster = true
+	batch.isClusterVerified = true
 	return nil
 }
 
-// sameHosts returns an error if the brokers' host names in the result of a dry run do not belong to the Kafka resource. It
-// checks nothing for a cluster without a Kafka resource.
-func sameHosts(limits Limits, result cruisecontrol.Result) error {
+// checkBrokerHosts returns an error if the brokers' host names in the result of a dry run belong to a Kafka resource other
+// than limits.Namespace and limits.Name. It checks nothing for a cluster without a Kafka resource.
+func checkBrokerHosts(limits Limits, result cruisecontrol.Result) error {
 	if limits.Name == "" {
 		return nil
 	}
 	return kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result)
 }
 
-// sameBrokers returns an error if the broker IDs in the result of a dry run differ from those in Kafka. Only brokers with
+// checkBrokerIDs returns an error if the broker IDs in the result of a dry run differ from those in Kafka. Only brokers with
 // replicas are compared, because Cruise Control notices added and removed brokers only after a delay.
-func sameBrokers(registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
-	used := map[int32]bool{}
+func checkBrokerIDs(registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
+	hasReplicas := map[int32]bool{}
 	for i := range partitions {
 		for _, id := range partitions[i].Replicas {
-			used[id] = true
+			hasReplicas[id] = true
 		}
 	}
-	for _, theirs := range result.Brokers {
-		if _, registered := registration.Broker(theirs.Broker); theirs.Replicas > 0 && !registered && !used[theirs.Broker] {
-			return fmt.Errorf("it has replicas on broker %d, which this cluster does not have; check its bootstrap.servers", theirs.Broker)
+	for _, load := range result.Brokers {
+		if _, registered := registration.Broker(load.Broker); load.Replicas > 0 && !registered && !hasReplicas[load.Broker] {
+			return fmt.Errorf("it has replicas on broker %d, which this cluster does not have; check its bootstrap.servers",
+				load.Broker)
 		}
 	}
-	for _, ours := range registration.Brokers {
-		if used[ours.ID] && !ours.Fenced && !slices.ContainsFunc(result.Brokers, func(b cruisecontrol.BrokerLoad) bool { return b.Broker == ours.ID }) {
-			return fmt.Errorf("it does not know broker %d; unless that broker is new, check its bootstrap.servers", ours.ID)
+	for _, broker := range registration.Brokers {
+		if hasReplicas[broker.ID] && !broker.Fenced &&
+			!slices.ContainsFunc(result.Brokers, func(b cruisecontrol.BrokerLoad) bool { return b.Broker == broker.ID }) {
+			return fmt.Errorf("it does not know broker %d; unless that broker is new, check its bootstrap.servers", broker.ID)
 		}
 	}
 	return nil

@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Limits are the limits that the Kubernetes resources of a cluster set.
+// Limits are the settings, read from a cluster's Kubernetes resources, that say whether and how replication factors may be
+// changed.
 type Limits struct {
 	// Namespace and Name identify the Kafka resource. They are empty if the cluster has no such resource.
 	Namespace, Name string
@@ -28,12 +29,13 @@ type Limits struct {
 	Paused string
 }
 
-// LimitsOf returns the limits that a cluster's policy for moving replicas sets for changes of replication factors.
+// LimitsOf reads the Limits from policy, which holds a Kafka resource and its related resources.
 func LimitsOf(policy moves.Policy) (limits Limits, err error) {
 	k := policy.Kafka
 	limits = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
 	blocker := policy.Blocker(moves.ReplicationFactor)
-	if blocker.Cause == moves.OtherEngine { // The Kafka's settings have changed, but the connection with this Engine is not replaced yet.
+	// The Kafka was changed to use a Cruise Control whose URL is unknown, and this Engine has not been replaced yet.
+	if blocker.Cause == moves.OtherEngine {
 		return limits, errors.New(blocker.Explain("no replica is moved"))
 	}
 	limits.Paused = blocker.Explain("no replica is moved")
@@ -53,8 +55,8 @@ func LimitsOf(policy moves.Policy) (limits Limits, err error) {
 // limitsInterval is how often the limits are read while replicas are being copied.
 const limitsInterval = 10 * time.Second
 
-// refreshLimits updates e.limits for a call of Engine.Turn. If reading them fails, the previous limits stay in effect,
-// except that Paused is still updated. One invalid annotation on the Kafka resource must not keep a user from pausing the
+// refreshLimits updates e.limits for a call of Engine.Turn. If reading the limits fails, the previous limits stay in effect.
+// Paused is updated even then, because an invalid annotation on the Kafka resource must not keep a user from pausing the
 // copies.
 func (e *Engine) refreshLimits(ctx context.Context) {
 	if !e.isIdle() && e.opts.Clock.Since(e.limitsReadAt) < limitsInterval {

@@ -7,10 +7,10 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// The record has the names of the fields of delegation and of cruisecontrol.Location.
+// The record has the names of the fields of cruiseControlBatch and of cruisecontrol.Location.
 func TestStoredCruiseControlRequestFromAnEarlierSluiceVersionKeepsEveryField(t *testing.T) {
 	data := stored.Second.File(t, "copying-cruise-control.json")
-	d := &delegation{}
+	d := &cruiseControlBatch{}
 	if err := json.Unmarshal(data, d); err != nil {
 		t.Fatal(err)
 	}

@@ -12,25 +12,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// This file lowers replication factors. Removing a replica copies nothing but destroys data, so the Engine checks each
-// removal against Kafka right before it sends the new assignment. A request is the desired change of one topic.
+// This file lowers replication factors. Removing a replica copies nothing but destroys data, so the Engine checks each removal
+// against Kafka right before it sends the new assignment. A request is the desired replication factor of one topic, and a step
+// is the planned change of one partition.
 
-// maxRemovalRetry is the longest time between two checks of a removal that is held back.
-const maxRemovalRetry = time.Minute
+// maxRemovalRetryInterval is the longest time between two checks of a removal that is held back.
+const maxRemovalRetryInterval = time.Minute
 
-// removal is the state of the part of a request that only deletes replicas. Unlike copies, removals are neither stored nor
-// given to the executor. Each target assignment is chosen and sent within one call of Engine.Turn, so no old choice is sent
-// after the user has reverted the change or a broker has died.
+// removal tracks the deletion of replicas for one request. Unlike a plan that adds replicas, a removal is neither stored nor
+// given to package executor. Each target assignment is chosen and sent within one call of Engine.Turn. So an outdated
+// assignment is never sent after the user has reverted the change or a broker has died.
 type removal struct {
-	// dueAt is the time of the next check, and waitMessage says what the last one found.
+	// dueAt is the time of the next check. waitMessage says why the last check held the removal back.
 	dueAt       time.Time
 	waitMessage string
-	// sent are the partitions whose new assignment Kafka has accepted. A broker with stale metadata may still report the
+	// sentPartitions are the partitions whose new assignment Kafka has accepted. A broker with stale metadata may still report the
 	// old assignment, which must not cause a second change.
-	sent map[int32]bool
-	// suspectedMoveEnds are the partitions whose extra replicas may only be stale metadata from a reassignment that has
-	// just ended. Their removal waits until the assignment has been the same for maxMetadataLag.
-	suspectedMoveEnds map[int32]stableAssignment
+	sentPartitions map[int32]bool
+	// possiblyStale are the partitions whose extra replicas may only be stale metadata from a reassignment that has just
+	// ended. Their removal waits until the assignment has been the same for maxMetadataLag.
+	possiblyStale map[int32]stableAssignment
 }
 
 // stableAssignment is an assignment, with the time since which Kafka has reported it unchanged.
@@ -40,62 +41,67 @@ type stableAssignment struct {
 }
 
 func newRemoval() *removal {
-	return &removal{sent: map[int32]bool{}, suspectedMoveEnds: map[int32]stableAssignment{}}
+	return &removal{sentPartitions: map[int32]bool{}, possiblyStale: map[int32]stableAssignment{}}
 }
 
 // whyPostponed says why a step must not be sent now; empty if it can be.
-func (r *removal) whyPostponed(l *recheck, s *proposal.Step, now time.Time) string {
-	seen := r.suspectedMoveEnds[s.Partition]
-	delete(r.suspectedMoveEnds, s.Partition)
-	if why := l.whyUnsafeToRemove(s); why != "" || !l.mayBeMoveEnding(s) {
+func (r *removal) whyPostponed(check *recheck, s *proposal.Step, now time.Time) string {
+	lastSeen := r.possiblyStale[s.Partition]
+	delete(r.possiblyStale, s.Partition)
+	if why := check.whyUnsafeToRemove(s); why != "" || !check.mayBeJustEndedReassignment(s) {
 		return why
 	}
-	if !slices.Equal(seen.replicas, s.From) {
-		seen = stableAssignment{replicas: s.From, since: now}
+	if !slices.Equal(lastSeen.replicas, s.From) {
+		lastSeen = stableAssignment{replicas: s.From, since: now}
 	}
-	if now.Sub(seen.since) >= maxMetadataLag {
+	if now.Sub(lastSeen.since) >= maxMetadataLag {
 		return ""
 	}
-	r.suspectedMoveEnds[s.Partition] = seen
+	r.possiblyStale[s.Partition] = lastSeen
 	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; this continues when Kafka has shown the same replicas for %s", maxMetadataLag)
 }
 
-func onlyRemoves(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
+func onlyRemovesReplicas(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
 
-// removalBatch is one check of the removals that are due.
+// removalBatch holds the requests whose removals are due in one call of Engine.Turn, and what is decided for their partitions.
+// All its maps are keyed by topic.
 type removalBatch struct {
-	requests    map[string]*request
+	requests map[string]*request
+	// assignments are the new replica lists to send to Kafka, by partition.
 	assignments map[string]map[int32][]int32
-	// postponed are the partitions that are checked again, and leftOut those that the request gives up, by topic.
-	postponed, leftOut map[string][]reason
+	// postponed are the partitions that will be checked again later. leftOut are the partitions that are not tried again for
+	// this request.
+	postponed, leftOut map[string][]partitionsReason
 }
 
 // removeReplicas sends the removals that are due. The caller holds the cluster's lock for moving replicas. An error is
 // recorded in the affected requests instead of being returned, because the copies of other topics have to go on.
 func (e *Engine) removeReplicas(ctx context.Context) {
-	o := &removalBatch{requests: e.dueRemovals(), assignments: map[string]map[int32][]int32{}, postponed: map[string][]reason{}, leftOut: map[string][]reason{}}
-	if len(o.requests) == 0 {
+	batch := &removalBatch{requests: e.dueRemovals(), assignments: map[string]map[int32][]int32{},
+		postponed: map[string][]partitionsReason{}, leftOut: map[string][]partitionsReason{}}
+	if len(batch.requests) == 0 {
 		return
 	}
-	err := e.chooseRemovals(ctx, o)
+	err := e.chooseRemovals(ctx, batch)
 	if err == nil {
-		err = e.sendRemovals(ctx, o)
+		err = e.sendRemovals(ctx, batch)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
-	for name, r := range o.requests {
-		waits := describeReasons(o.postponed[name])
+	for name, r := range batch.requests {
+		waitMessage := describeReasons(batch.postponed[name])
 		if err != nil {
-			waits = retryMessage(err)
+			waitMessage = describeRetry(err)
 		}
 		switch {
 		case r.removal == nil:
-		case waits != "":
-			r.removal.waitMessage = waits
-			r.removal.dueAt = now.Add(min(max(now.Sub(r.requestedAt), time.Second), maxRemovalRetry))
+		case waitMessage != "":
+			r.removal.waitMessage = waitMessage
+			// Back off: wait as long as the request has existed, at least a second and at most maxRemovalRetryInterval.
+			r.removal.dueAt = now.Add(min(max(now.Sub(r.requestedAt), time.Second), maxRemovalRetryInterval))
 		default:
-			r.endRemoval(describeReasons(o.leftOut[name]), now)
+			r.endRemoval(describeReasons(batch.leftOut[name]), now)
 		}
 	}
 }
@@ -115,81 +121,83 @@ func (e *Engine) dueRemovals() map[string]*request {
 
 // chooseRemovals plans which replicas to remove, and then reads Kafka again to check that the replicas that stay are
 // healthy. It records the result in the batch.
-func (e *Engine) chooseRemovals(ctx context.Context, o *removalBatch) error {
+func (e *Engine) chooseRemovals(ctx context.Context, batch *removalBatch) error {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return err
 	}
-	v, err := e.observe(ctx, topicSubset{e.kafka, partitions})
+	input, err := e.readPlanInput(ctx, topicSubset{e.kafka, partitions})
 	if err != nil {
 		return err
 	}
-	if e.selectEngine(v.ClusterID, v.limits) {
-		return errDelegated
+	if e.selectEngine(input.ClusterID, input.limits) {
+		return errSwitchedToCruiseControl
 	}
 	factors := map[string]int16{}
-	for name, r := range o.requests {
+	for name, r := range batch.requests {
 		factors[name] = r.factor
 	}
-	result := planFactors(ctx, onlyTopics(v.Snapshot, slices.Sorted(maps.Keys(factors))), factors, v.limits.DiskLimit)
-	check, err := e.recheck(ctx, v.Snapshot)
+	result := planFactors(ctx, snapshotOfTopics(input.Snapshot, slices.Sorted(maps.Keys(factors))), factors, input.limits.DiskLimit)
+	check, err := e.recheck(ctx, input.Snapshot)
 	if err != nil {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	// Skip the requests that were withdrawn, replaced or completed while Kafka was being read.
-	maps.DeleteFunc(o.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
-	o.decide(result, check, check.foreignReassignment(e.current), e.opts.Clock.Now())
+	maps.DeleteFunc(batch.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
+	batch.classifySteps(result, check, check.describeForeignReassignment(e.builtinPlan), e.opts.Clock.Now())
 	return nil
 }
 
-func (o *removalBatch) decide(result factorsPlan, check *recheck, otherMover string, now time.Time) {
+// classifySteps sorts the partitions of a plan into assignments, postponed and leftOut. If foreignReassignmentMessage is set,
+// another tool is reassigning partitions, and all removals are postponed.
+func (b *removalBatch) classifySteps(result factorsPlan, check *recheck, foreignReassignmentMessage string, now time.Time) {
 	for _, l := range result.leftOut {
-		o.leftOut[l.Topic] = addReason(o.leftOut[l.Topic], l.Partition, l.Why)
+		b.leftOut[l.Topic] = addReason(b.leftOut[l.Topic], l.Partition, l.Why)
 	}
-	for name, err := range result.failed {
-		if r := o.requests[name]; r != nil {
+	for name, err := range result.topicErrors {
+		if r := b.requests[name]; r != nil {
 			r.end(err.Error(), now)
 		}
 	}
 	for i := range result.steps {
 		s := &result.steps[i]
-		r := o.requests[s.Topic]
-		if r == nil || r.topicID != s.TopicID || !onlyRemoves(*s) || r.removal.sent[s.Partition] {
+		r := b.requests[s.Topic]
+		if r == nil || r.topicID != s.TopicID || !onlyRemovesReplicas(*s) || r.removal.sentPartitions[s.Partition] {
 			continue
 		}
-		if why := cmp.Or(otherMover, r.removal.whyPostponed(check, s, now)); why != "" {
-			o.postponed[s.Topic] = addReason(o.postponed[s.Topic], s.Partition, why)
+		if why := cmp.Or(foreignReassignmentMessage, r.removal.whyPostponed(check, s, now)); why != "" {
+			b.postponed[s.Topic] = addReason(b.postponed[s.Topic], s.Partition, why)
 			continue
 		}
-		if o.assignments[s.Topic] == nil {
-			o.assignments[s.Topic] = map[int32][]int32{}
+		if b.assignments[s.Topic] == nil {
+			b.assignments[s.Topic] = map[int32][]int32{}
 		}
-		o.assignments[s.Topic][s.Partition] = s.To
+		b.assignments[s.Topic][s.Partition] = s.To
 	}
 }
 
 // sendRemovals sends all target assignments with one call.
-func (e *Engine) sendRemovals(ctx context.Context, o *removalBatch) error {
-	if len(o.assignments) == 0 {
+func (e *Engine) sendRemovals(ctx context.Context, batch *removalBatch) error {
+	if len(batch.assignments) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.Reassign(ctx, o.assignments)
+	answers, err := e.kafka.Reassign(ctx, batch.assignments)
 	if err != nil {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for topic, lists := range o.assignments {
-		for _, id := range slices.Sorted(maps.Keys(lists)) {
+	for topic, assignments := range batch.assignments {
+		for _, id := range slices.Sorted(maps.Keys(assignments)) {
 			switch err, answered := answers[topic][id]; {
 			case !answered:
-				o.leftOut[topic] = addReason(o.leftOut[topic], id, "Kafka did not answer for it")
+				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, "Kafka did not answer for it")
 			case err != nil:
-				o.leftOut[topic] = addReason(o.leftOut[topic], id, err.Error())
-			case o.requests[topic].removal != nil:
-				o.requests[topic].removal.sent[id] = true
+				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, err.Error())
+			case batch.requests[topic].removal != nil:
+				batch.requests[topic].removal.sentPartitions[id] = true
 			}
 		}
 	}

@@ -22,7 +22,7 @@ func TestLowerFactorRemovesTheReplicaOfALeaderThatHasJustDied(t *testing.T) {
 }
 
 // It answers for the request and for the plan, but not just before the replicas are deleted.
-func TestLowerFactorIsPlannedAgainIfTheRemainingBrokerDies(t *testing.T) {
+func TestFactorDecreaseIsPlannedAgainIfTheBrokerKeepingTheReplicaDies(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	session := e.begin("t", 1)
@@ -74,7 +74,7 @@ func TestLowerFactorWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
 	e.wantReplicas("t", []int32{1, 2}, []int32{1, 2})
 }
 
-func TestExtraReplicaOfAJustFinishedReassignmentInStaleMetadataCausesNoFactorChange(t *testing.T) {
+func TestNoReplicaIsRemovedWhenStaleMetadataShowsTooManyAfterAReassignment(t *testing.T) {
 	for name, onDisk := range map[string]bool{"the old replica is deleted": false, "the old replica is still on its disk": true} {
 		t.Run(name, func(t *testing.T) {
 			all := brokers(4)

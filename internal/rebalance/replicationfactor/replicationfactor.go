@@ -24,16 +24,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Engine changes the replication factors of one cluster. ChangeReplicas requests the change of a topic, called a
-// session, and PollReplicas reports its progress. The work happens in turns, which are repeated calls of Turn.
+// Engine changes the replication factors of one cluster. ChangeReplicas requests a change for a topic, and PollReplicas
+// reports its progress. The work itself is done by Turn, which the owner of the Engine calls repeatedly.
 //
-// There are two ways to execute changes, which are also called engines. The builtin engine removes replicas itself, and has
-// new ones copied by a single executor, with throttles and limits. If the cluster uses Cruise Control, Cruise Control
-// does both instead. With either engine, a run is one batch of topics that are changed together.
+// Topics are changed in batches, in one of two ways. With the builtin engine, Sluice removes replicas itself, and package
+// executor copies new replicas, with throttles and limits. If the cluster uses Cruise Control, Cruise Control does both.
+// Written in lowercase, "engine" means one of these two ways.
 //
-// A run is stored before it writes to Kafka, like the proposal of a KafkaRebalance. That is needed because Kafka does
-// not show whether a throttle is left over from a run or was set by a user before. Everything else can be
-// lost in a restart: the caller requests a forgotten change again, and it is planned from the observed state.
+// A batch is stored before the executor or Cruise Control starts on it, because Kafka does not show whether a throttle is left
+// over from a batch or was set by a user. All other state may be lost in a restart: the caller requests a forgotten change
+// again, and the change is planned from what Kafka reports then.
 //
 // ChangeReplicas and PollReplicas can be called concurrently, but not for the same topic. Turn and Release
 // must not be called concurrently.
@@ -45,34 +45,35 @@ type Engine struct {
 	requests requests
 	// clusterID is Kafka's cluster ID, once it is known.
 	clusterID string
-	// engineName is the name of the engine in use; empty before the first change.
+	// engineName is apiv1.EngineBuiltin or apiv1.EngineCruiseControl. It is empty before the first change.
 	engineName string
-	// delegation is the current run of Cruise Control; nil if there is none. Only Turn changes it.
-	delegation *delegation
+	// cruiseControlBatch is the batch that Cruise Control is executing; nil if there is none. Only Turn changes it.
+	cruiseControlBatch *cruiseControlBatch
 	// waitMessage says why nothing is being copied; empty if something is.
 	waitMessage string
 	// topicWaits says, by topic, what its partitions wait for.
 	topicWaits map[string]executor.Wait
 
-	// resuming is held while the store is read; resumed is set afterwards.
-	resuming sync.Mutex
-	resumed  bool
-	// current is the plan of the builtin engine; nil if there is none. Only Turn changes it.
-	current *runningPlan
-	// yieldsUntil is when copies may continue after they were stopped for a rebalance.
-	yieldsUntil time.Time
-	// stalledCopies are the copies that made no progress in the last turn.
+	// resumeMu is held while a batch from before a restart is loaded from the Store. isResumed is set afterward.
+	resumeMu  sync.Mutex
+	isResumed bool
+	// builtinPlan is the batch that the builtin engine is executing; nil if there is none. Only Turn changes it.
+	builtinPlan *runningPlan
+	// yieldLockUntil is when the Engine may take the cluster's lock again after giving it up for a rebalance.
+	yieldLockUntil time.Time
+	// stalledCopies is the number of new replicas that made no progress in the last call of Turn.
 	stalledCopies int
-	// run drives the turns of both engines, and limits how long stopping them may take. stopAbandoned reports that it gave
-	// up on a stop in this turn, and abandonmentReported that this has already been logged.
-	run                                *moves.Run
+	// driver calls the builtin engine or Cruise Control, and limits how long an attempt to stop a batch may take.
+	driver *moves.Run
+	// stopAbandoned reports that the driver gave up stopping a batch in this call of Turn. abandonmentReported keeps that from
+	// being logged again in the following calls.
 	stopAbandoned, abandonmentReported bool
-	// limits are the limits that Turn last read, at limitsReadAt.
+	// limits are the settings from the Kubernetes resources that Turn last read, at limitsReadAt.
 	limits       Limits
 	limitsReadAt time.Time
 }
 
-// New returns the engine of a cluster.
+// New returns the Engine of a cluster.
 func New(kafka Kafka, opts Options) *Engine {
 	if opts.Limits == nil {
 		opts.Limits = func(context.Context) (Limits, error) { return Limits{}, nil }
@@ -86,7 +87,7 @@ func New(kafka Kafka, opts Options) *Engine {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Engine{kafka: kafka, opts: opts, requests: requests{}, run: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}, driver: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
 }
 
 // Kafka has the calls that Engine makes.
@@ -98,7 +99,7 @@ type Kafka interface {
 	TopicPartitions(ctx context.Context, topics []string) (map[string]observed.Value[observed.Topic], error)
 }
 
-// Store saves the state of a run, so that another process can continue it after a crash.
+// Store saves the current batch, so that another process can continue it after a crash.
 type Store interface {
 	// Load returns the data that was saved last. It returns nil if nothing was saved, or if the last call of Save passed
 	// nil.
@@ -110,19 +111,19 @@ type Store interface {
 type Options struct {
 	// Name is the name of the cluster. It appears in the messages of rebalances that wait for this Engine.
 	Name string
-	// Limits, if set, is called before each plan. No change begins if it fails.
+	// Limits, if set, reads the cluster's settings, such as cordons, before each plan. No change begins if it fails.
 	Limits func(context.Context) (Limits, error)
 	// CruiseControl returns the client of the Cruise Control that Limits selects.
 	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
-	// Store saves the current run. Without a Store, throttles stay set if the process crashes.
+	// Store saves the current batch. Without a Store, throttles stay set if the process crashes.
 	Store Store
 	// Locks keeps this Engine and the rebalances of this process from moving replicas at the same time. If it is nil, the
 	// Engine uses locks that it shares with nobody.
 	Locks *moves.Locks
-	// Stalled, if set, is called after each turn with the number of copies that make no progress.
+	// Stalled, if set, is called at the end of Engine.Turn with the number of new replicas that make no progress.
 	Stalled func(copies int)
-	// LeftBehind, if set, is called with a message about throttles or reassignments that a run could not clean up. The
-	// status of a KafkaTopic is no place for that message, because the run's topics may no longer have one.
+	// LeftBehind, if set, is called with a message about throttles or reassignments that a batch could not clean up. The
+	// message cannot go into the status of a KafkaTopic, because the batch's KafkaTopics may have been deleted.
 	LeftBehind func(ctx context.Context, message string)
 	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
@@ -142,10 +143,10 @@ var (
 	// why, and what to do.
 	ErrLeftOut = errors.New("nothing can be changed now")
 
-	errDelegated = errors.New("the cluster has changed its engine to Cruise Control")
+	errSwitchedToCruiseControl = errors.New("the cluster has changed its engine to Cruise Control")
 )
 
-// planInput is what a plan is made from.
+// planInput is the state of Kafka and the cluster's settings, from which a plan is made.
 type planInput struct {
 	*proposal.Snapshot
 	limits Limits
@@ -154,27 +155,26 @@ type planInput struct {
 	cordonedInKafka map[int32]bool
 }
 
-func (e *Engine) observe(ctx context.Context, kafka proposal.Kafka) (planInput, error) {
+func (e *Engine) readPlanInput(ctx context.Context, kafka proposal.Kafka) (planInput, error) {
 	limits, err := e.opts.Limits(ctx)
 	if err != nil {
 		return planInput{}, err
 	}
-	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: limits.Demoted})
+	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: limits.Demoted})
 	if err != nil {
 		return planInput{}, err
 	}
-	v := planInput{Snapshot: s, limits: limits, cordonedInKafka: map[int32]bool{}}
-	for _, broker := range s.Brokers {
-		v.cordonedInKafka[broker.ID] = broker.Cordoned
+	input := planInput{Snapshot: snapshot, limits: limits, cordonedInKafka: map[int32]bool{}}
+	for _, broker := range snapshot.Brokers {
+		input.cordonedInKafka[broker.ID] = broker.Cordoned
 	}
-	addCordons(s, limits.Cordons)
-	return v, nil
+	addCordons(snapshot, limits.Cordons)
+	return input, nil
 }
 
-// Started is an engine's answer to the request for another replication factor of one
-// topic.
+// Started is the result of ChangeReplicas for one topic.
 type Started struct {
-	// Session identifies the change, to ask for its progress. It is never empty if Err is nil.
+	// Session is the ID of the change, to pass to PollReplicas. It is never empty if Err is nil.
 	Session string
 	// Message says which partitions cannot be changed now, and why; empty if all can.
 	Message string
@@ -182,65 +182,67 @@ type Started struct {
 	Err error
 }
 
-// Progress describes how far a session, the change of one topic, has come.
+// Progress describes how far the change of one topic has come.
 type Progress struct {
 	State State
 	// Message describes the progress, or what went wrong.
 	Message string
 }
 
-// State of a session.
+// State is the state of the change of one topic.
 type State int
 
-// States of a session.
+// Values of State.
 const (
-	// Unknown sessions were lost, for instance with a restart, and have to be started again.
+	// Unknown changes were lost, for instance with a restart, and have to be started again.
 	Unknown State = iota
-	// Running sessions have replicas in flight.
+	// Running changes have replicas in flight.
 	Running
-	// Done sessions are complete: Kafka reports the requested replication factor.
+	// Done changes are complete: Kafka reports the requested replication factor.
 	Done
-	// Failed sessions did not change anything.
+	// Failed changes have left the topic as it was.
 	Failed
-	// Waiting sessions have no reassignment in flight at the moment, so the caller can still request another factor for the
+	// Waiting changes have no reassignment in flight at the moment, so the caller can still request another factor for the
 	// topic. They are dropped if nobody asks for their progress for a while.
 	Waiting
 )
 
-// session identifies a change of a replication factor. Its progress can be observed in Kafka by any
-// process.
-type session struct {
+// changeID identifies the change of one topic to one replication factor. It has all that is needed to read the progress from
+// Kafka, so it stays valid after a restart.
+type changeID struct {
 	topicID string
 	factor  int16
 }
 
-// id returns the session as a string that includes the name of the engine. It is stored in the status of the KafkaTopic.
-func (s session) id(engine string) string {
-	return fmt.Sprintf("%s:%s:%d", engine, s.topicID, s.factor)
+// encode returns the ID as "<engine>:<topic ID>:<factor>". That string is Started.Session, and is stored in the status of the
+// KafkaTopic.
+func (id changeID) encode(engine string) string {
+	return fmt.Sprintf("%s:%s:%d", engine, id.topicID, id.factor)
 }
 
-// parseSession parses a string from session.id. ok is false for any other string.
-func parseSession(text string) (s session, engine string, ok bool) {
+// parseChangeID parses a string from changeID.encode. ok is false for any other string.
+func parseChangeID(text string) (id changeID, engine string, ok bool) {
 	engine, rest, _ := strings.Cut(text, ":")
-	id, factor, both := strings.Cut(rest, ":")
+	topicID, factor, hasFactor := strings.Cut(rest, ":")
 	n, err := strconv.ParseInt(factor, 10, 16)
-	return session{topicID: id, factor: int16(n)}, engine, both && err == nil && (engine == apiv1.EngineBuiltin || engine == apiv1.EngineCruiseControl)
+	return changeID{topicID: topicID, factor: int16(n)}, engine,
+		hasFactor && err == nil && (engine == apiv1.EngineBuiltin || engine == apiv1.EngineCruiseControl)
 }
 
-// engineOr returns the name of the engine that is in use, or else the given one.
-func (e *Engine) engineOr(otherwise string) string {
+// engineNameOr returns the name of the engine that is in use, or fallback if none has been selected yet.
+func (e *Engine) engineNameOr(fallback string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return cmp.Or(e.engineName, otherwise)
+	return cmp.Or(e.engineName, fallback)
 }
 
 // selectEngine records the engine for new changes, and reports whether it is Cruise Control.
-func (e *Engine) selectEngine(cluster string, limits Limits) bool {
+func (e *Engine) selectEngine(clusterID string, limits Limits) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.clusterID = cluster
+	e.clusterID = clusterID
 	e.engineName = apiv1.EngineBuiltin
-	if limits.CruiseControl.URL != "" || e.delegation != nil {
+	if limits.CruiseControl.URL != "" || e.cruiseControlBatch != nil {
 		e.engineName = apiv1.EngineCruiseControl
 	}
 	return e.engineName == apiv1.EngineCruiseControl

@@ -290,7 +290,7 @@ func (e *engine) wantWrites(want int, do func()) {
 	}
 }
 
-func TestHigherFactorIsCopiedWithThrottlesAndReportsItsProgress(t *testing.T) {
+func TestFactorIncreaseCopiesNewReplicasUnderAReplicationThrottle(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 10*gb, []int32{0}, []int32{1}, []int32{2, 0, 1})
 	var started replicationfactor.Started
@@ -423,7 +423,7 @@ func (e *engine) reassign(topic string, replicas ...int32) {
 	}
 }
 
-func TestACancelledCopyIsBegunAnew(t *testing.T) {
+func TestFactorIncreaseFinishesAfterSomeoneElseCancelsItsReassignment(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 2)

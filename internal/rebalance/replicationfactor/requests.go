@@ -10,8 +10,8 @@ const (
 	// maxMetadataLag is how long a broker's metadata may be behind the controller's. It is a generous bound: a lag of more
 	// than half a second was measured after 5,000 topics were created.
 	maxMetadataLag = 30 * time.Second
-	// requestLifetime is how long after the last poll of a change that change is dropped. If nobody polls a change, its
-	// KafkaTopic was deleted, or has the old factor again.
+	// requestLifetime is how long a request is kept after its progress was last polled. Polling stops when the KafkaTopic is
+	// deleted or has its old factor again.
 	requestLifetime = 5 * time.Minute
 )
 
@@ -19,9 +19,10 @@ const (
 // caller finds that its change is unknown, and requests it again.
 type requests map[string]*request
 
-// request is the requested change of one topic. It can have two parts: copies, which add replicas, and a removal.
+// request is the requested replication factor of one topic. The work can have two parts, because some partitions may have too
+// few replicas and others too many: copies, which add replicas, and a removal, which deletes replicas.
 type request struct {
-	session
+	changeID
 	// requestedAt is when the change was first requested.
 	requestedAt time.Time
 	// addsReplicas reports that partitions have to get replicas.
@@ -33,8 +34,8 @@ type request struct {
 	batchSize int
 	// polledAt is when somebody last asked for the change or for its progress.
 	polledAt time.Time
-	// isPlanned reports that the request's copies are part of the running plan. leftOutReason says why the plan leaves out
-	// some of its partitions.
+	// isPlanned reports that the request's copies are part of the plan that Sluice is executing. leftOutReason says why that
+	// plan leaves out some partitions of the topic.
 	isPlanned     bool
 	leftOutReason string
 	// failure says why the last plan with this request failed. No replicas are copied for the request before retryAt.
@@ -64,7 +65,7 @@ func (r *request) end(why string, now time.Time) {
 	r.removal = nil
 }
 
-// endCopies and endRemoval each end one part of a request, and the whole request if the other part has ended.
+// endCopies ends the part of a request that adds replicas. It ends the whole request if no removal is pending.
 func (r *request) endCopies(why string, now time.Time) {
 	r.addsReplicas = false
 	r.isPlanned = false
@@ -74,6 +75,7 @@ func (r *request) endCopies(why string, now time.Time) {
 	}
 }
 
+// endRemoval ends the part of a request that deletes replicas. It ends the whole request if no copies are pending.
 func (r *request) endRemoval(why string, now time.Time) {
 	r.removal = nil
 	if !r.addsReplicas {
@@ -81,19 +83,19 @@ func (r *request) endRemoval(why string, now time.Time) {
 	}
 }
 
-// lookUp returns the request for a topic, and records that it was polled. It returns nil if there is no request with the
-// topic ID and factor of s, or if the request ended at least maxMetadataLag ago.
-func (r requests) lookUp(topic string, s session, now time.Time) *request {
+// lookUp returns the request for a topic, and records that it was polled. It returns nil if no request matches id. A request
+// that has ended is still returned for maxMetadataLag, because brokers may not show its result yet.
+func (r requests) lookUp(topic string, id changeID, now time.Time) *request {
 	request := r[topic]
-	if request == nil || request.session != s || !request.endedAt.IsZero() && now.Sub(request.endedAt) >= maxMetadataLag {
+	if request == nil || request.changeID != id || !request.endedAt.IsZero() && now.Sub(request.endedAt) >= maxMetadataLag {
 		return nil
 	}
 	request.polledAt = now
 	return request
 }
 
-// dropExpired removes the requests that are no longer polled or ended a while ago, unless they are part of the running
-// plan.
+// dropExpired removes the requests that nobody has polled for requestLifetime, and those that ended at least maxMetadataLag
+// ago. Requests in the running plan are kept.
 func (r requests) dropExpired(now time.Time) {
 	maps.DeleteFunc(r, func(_ string, request *request) bool {
 		return !request.isPlanned && !request.isOpen(now) && (request.endedAt.IsZero() || now.Sub(request.endedAt) >= maxMetadataLag)
@@ -105,8 +107,8 @@ func (r requests) dropExpired(now time.Time) {
 func (e *Engine) Withdraw(topic string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if d := e.delegation; d != nil && d.Factors[topic] != 0 {
-		d.reverted = true
+	if batch := e.cruiseControlBatch; batch != nil && batch.Factors[topic] != 0 {
+		batch.isWithdrawn = true
 	}
 	switch r := e.requests[topic]; {
 	case r == nil || !r.endedAt.IsZero():
@@ -117,12 +119,12 @@ func (e *Engine) Withdraw(topic string) {
 	}
 }
 
-// isInProgress reports whether the given change of a topic is already known and has not failed. If it has failed recently,
-// why has the reason.
-func (e *Engine) isInProgress(topic string, s session) (yes bool, why string) {
+// isInProgress reports whether the given change of a topic was already requested and has not failed. If it has failed
+// recently, failure says why.
+func (e *Engine) isInProgress(topic string, id changeID) (inProgress bool, failure string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	r := e.requests.lookUp(topic, s, e.opts.Clock.Now())
+	r := e.requests.lookUp(topic, id, e.opts.Clock.Now())
 	if r == nil {
 		return false, ""
 	}

@@ -11,20 +11,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// A run is a batch of changes of replication factors that is being executed, by Sluice's builtin engine or by Cruise
-// Control. It is stored, so that the next process can continue it after a restart.
+// Replication factors are changed in batches of topics, by Sluice's builtin engine or by Cruise Control. The current batch is
+// stored, so that the next process can continue it after a restart.
 
-// ErrUnreadable means that the stored run cannot be continued, for example because a later version of Sluice stored it. The
-// stored run is the only record of the throttles that it has set, so it is kept. No new change begins, because that would
-// overwrite it.
+// ErrUnreadable means that the stored batch cannot be continued, for example because a later version of Sluice stored it. The
+// stored data is kept, because it is the only record of the throttles that the batch has set. No new change begins, because
+// that would overwrite the data.
 var ErrUnreadable = errors.New("the record of an interrupted change cannot be read")
 
-// resume loads the run that an earlier process has stored, and makes it the current run. After it has succeeded once, it
-// does nothing.
-func (e *Engine) resume(ctx context.Context) error {
-	e.resuming.Lock()
-	defer e.resuming.Unlock()
-	if e.resumed {
+// resumeStoredBatch loads the batch that an earlier process has stored, and makes it the current batch. After one successful
+// call, further calls do nothing.
+func (e *Engine) resumeStoredBatch(ctx context.Context) error {
+	e.resumeMu.Lock()
+	defer e.resumeMu.Unlock()
+	if e.isResumed {
 		return nil
 	}
 	data, err := e.opts.Store.Load(ctx)
@@ -32,10 +32,10 @@ func (e *Engine) resume(ctx context.Context) error {
 		return fmt.Errorf("read the stored plan: %w", err)
 	}
 	if data == nil {
-		e.resumed = true
+		e.isResumed = true
 		return nil
 	}
-	cluster, resume, err := e.readRun(data)
+	clusterID, makeCurrent, err := e.decodeStoredBatch(data)
 	if err != nil {
 		return fmt.Errorf("%w (%w); run the version of Sluice that wrote it, or delete this cluster's ConfigMap sluice-copying-… "+
 			"in the operator's namespace and remove the throttles that are left", ErrUnreadable, err)
@@ -44,24 +44,25 @@ func (e *Engine) resume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if cluster != registration.ClusterID {
+	if clusterID != registration.ClusterID {
 		logr.FromContextOrDiscard(ctx).Info("Deleting the record of an interrupted change of replication factors: the cluster was recreated",
-			"recordedClusterID", cluster, "clusterID", registration.ClusterID)
+			"recordedClusterID", clusterID, "clusterID", registration.ClusterID)
 		err := e.opts.Store.Save(ctx, nil)
-		e.resumed = err == nil
+		e.isResumed = err == nil
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.clusterID = cluster
-	e.resumed = true
-	resume()
+	e.clusterID = clusterID
+	e.isResumed = true
+	makeCurrent()
 	return nil
 }
 
-// readRun decodes a stored run. It returns the run's cluster ID, and a function that makes the run current, which must be
-// called with e.mu held. A run of Cruise Control is stored as JSON, and a run of the builtin engine as an encoded proposal.
-func (e *Engine) readRun(data []byte) (cluster string, resume func(), err error) {
+// decodeStoredBatch decodes a stored batch, which is JSON for Cruise Control, and an encoded proposal for the builtin engine.
+// It returns the batch's cluster ID, and a function that makes it the current batch. That function must be called with e.mu
+// held.
+func (e *Engine) decodeStoredBatch(data []byte) (clusterID string, makeCurrent func(), err error) {
 	if !json.Valid(data) {
 		p, err := proposal.Decode(data)
 		if err != nil {
@@ -69,25 +70,25 @@ func (e *Engine) readRun(data []byte) (cluster string, resume func(), err error)
 		}
 		return p.ClusterID, func() { e.resumeProposal(p) }, nil
 	}
-	d := &delegation{}
-	switch err := json.Unmarshal(data, d); {
+	batch := &cruiseControlBatch{}
+	switch err := json.Unmarshal(data, batch); {
 	case err != nil:
 		return "", nil, err
-	case d.ClusterID == "" || d.ID == "" || d.At.URL == "" || len(d.Factors) == 0:
+	case batch.ClusterID == "" || batch.ID == "" || batch.At.URL == "" || len(batch.Factors) == 0:
 		return "", nil, errors.New("it is not a complete request to Cruise Control")
 	case e.opts.CruiseControl == nil:
 		return "", nil, errors.New("it is a request to Cruise Control, which this operator cannot use")
 	}
-	return d.ClusterID, func() { e.useDelegation(d, true) }, nil
+	return batch.ClusterID, func() { e.setCurrentBatch(batch, true) }, nil
 }
 
 func (e *Engine) resumeProposal(p *proposal.Proposal) {
 	now := e.opts.Clock.Now()
 	for i := range p.Steps {
 		s := &p.Steps[i]
-		if factor, asked := p.Operation.Factors[s.Topic]; asked && e.requests[s.Topic] == nil {
-			e.requests[s.Topic] = &request{session: session{s.TopicID, factor}, polledAt: now, addsReplicas: true, isPlanned: true}
+		if factor, isRequested := p.Operation.Factors[s.Topic]; isRequested && e.requests[s.Topic] == nil {
+			e.requests[s.Topic] = &request{changeID: changeID{s.TopicID, factor}, polledAt: now, addsReplicas: true, isPlanned: true}
 		}
 	}
-	e.current = e.newRunningPlan(p)
+	e.builtinPlan = e.newRunningPlan(p)
 }
