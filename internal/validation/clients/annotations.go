@@ -12,49 +12,53 @@ import (
 
 // Annotations with which users ask Strimzi to act on connectors.
 const (
-	annotationUseConnectors = "strimzi.io/use-connector-resources"
-	annotationOffsets       = "strimzi.io/connector-offsets"
-	annotationOfConnector   = "strimzi.io/mirrormaker-connector"
+	annotationUseConnectors   = "strimzi.io/use-connector-resources"
+	annotationOffsets         = "strimzi.io/connector-offsets"
+	annotationMirrorConnector = "strimzi.io/mirrormaker-connector"
 )
 
 var connectorAnnotation = rule.Rule[input]{
 	Name:    "connector-annotation",
 	Summary: "An annotation that restarts a connector or manages its offsets has an invalid value, or a setting that it depends on is missing.",
-	Kinds:   slices.Concat(connector, connect, mirrorMaker),
-	Check:   func(in input) []rule.Finding { return append(checkForms(in), checkOffsets(in)...) },
+	Kinds:   slices.Concat(connectorKind, connectKind, mirrorMakerKind),
+	Check:   func(in input) []rule.Finding { return append(checkAnnotationFormats(in), checkOffsets(in)...) },
 }
 
 // restartArguments matches the comma-separated options of a connector restart.
 const restartArguments = `\s*(includeTasks|onlyFailed)\s*(,\s*(includeTasks|onlyFailed)\s*)*`
 
-// forms has a regular expression for each annotation, which matches the values that Strimzi understands
-// (KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator). described says the same in words, for the warning.
-var forms = []struct {
-	kinds      []string
-	annotation string
-	form       *regexp.Regexp
-	described  string
+// annotationFormats has a regular expression for each annotation, which matches the values that Strimzi understands
+// (KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator). The description says the same in words, for the
+// warning.
+var annotationFormats = []struct {
+	kinds       []string
+	annotation  string
+	form        *regexp.Regexp
+	description string
 }{
-	{connect, annotationUseConnectors, regexp.MustCompile(`(?i)^(true|false)$`), "true or false"},
-	{connector, "strimzi.io/restart", regexp.MustCompile(`(?i)^(\s*(true|false|)\s*|` + restartArguments + `)$`), "true, or includeTasks, onlyFailed or both"},
-	{connector, "strimzi.io/restart-task", regexp.MustCompile(`^[-+]?\d+$`), "the number of a task"},
-	{mirrorMaker, "strimzi.io/restart-connector", regexp.MustCompile(`(?i)^[^:]+->[^:]+(:` + restartArguments + `)?$`),
+	{connectKind, annotationUseConnectors, regexp.MustCompile(`(?i)^(true|false)$`), "true or false"},
+	{connectorKind, "strimzi.io/restart", regexp.MustCompile(`(?i)^(\s*(true|false|)\s*|` + restartArguments + `)$`),
+		"true, or includeTasks, onlyFailed or both"},
+	{connectorKind, "strimzi.io/restart-task", regexp.MustCompile(`^[-+]?\d+$`), "the number of a task"},
+	{mirrorMakerKind, "strimzi.io/restart-connector", regexp.MustCompile(`(?i)^[^:]+->[^:]+(:` + restartArguments + `)?$`),
 		"a connector such as a->b.MirrorSourceConnector, optionally with :includeTasks,onlyFailed"},
-	{mirrorMaker, "strimzi.io/restart-connector-task", regexp.MustCompile(`^.+:\d+\s*$`), "a connector and a task, such as a->b.MirrorSourceConnector:0"},
-	{slices.Concat(connector, mirrorMaker), annotationOffsets, regexp.MustCompile(`^(list|alter|reset|none)$`), "list, alter or reset"},
+	{mirrorMakerKind, "strimzi.io/restart-connector-task", regexp.MustCompile(`^.+:\d+\s*$`),
+		"a connector and a task, such as a->b.MirrorSourceConnector:0"},
+	{slices.Concat(connectorKind, mirrorMakerKind), annotationOffsets, regexp.MustCompile(`^(list|alter|reset|none)$`),
+		"list, alter or reset"},
 }
 
-func checkForms(in input) []rule.Finding {
+func checkAnnotationFormats(in input) []rule.Finding {
 	var found []rule.Finding
-	for _, f := range forms {
+	for _, f := range annotationFormats {
 		if value, exists := in.meta.Annotations[f.annotation]; exists && slices.Contains(f.kinds, in.kind) && !f.form.MatchString(value) {
-			found = append(found, in.warnOf(f.annotation, "Strimzi does not understand it: write "+f.described)...)
+			found = append(found, in.warnAboutAnnotation(f.annotation, "Strimzi does not understand it: write "+f.description)...)
 		}
 	}
 	return found
 }
 
-func (in input) warnOf(annotation, message string) []rule.Finding {
+func (in input) warnAboutAnnotation(annotation, message string) []rule.Finding {
 	return []rule.Finding{{Path: rule.AnnotationPath(annotation), Element: annotation, Value: cmp.Or(in.meta.Annotations[annotation], `""`), Message: message}}
 }
 
@@ -62,32 +66,35 @@ func (in input) warnOf(annotation, message string) []rule.Finding {
 // annotation or a field of the spec is missing (AbstractConnectOperator in Strimzi). It does not refuse, because the user may
 // change the annotations and the spec in separate updates.
 func checkOffsets(in input) []rule.Finding {
-	action, asked := in.meta.Annotations[annotationOffsets]
-	name, named := in.meta.Annotations[annotationOfConnector]
+	action, hasAction := in.meta.Annotations[annotationOffsets]
+	name, hasName := in.meta.Annotations[annotationMirrorConnector]
 	switch {
-	case in.kind == apiv1.KindKafkaConnect || !asked && !named:
+	case in.kind == apiv1.KindKafkaConnect || !hasAction && !hasName:
 		return nil
 	case in.kind == apiv1.KindKafkaConnector:
-		name = ""
-	case !named:
-		return in.warnOf(annotationOffsets, "it does nothing alone: name the connector in the annotation "+annotationOfConnector)
-	case !asked:
-		return in.warnOf(annotationOfConnector, "it does nothing alone: say what to do in the annotation "+annotationOffsets)
+		name = "" // only the connectors of a MirrorMaker 2 have a name in in.connectors()
+	case !hasName:
+		return in.warnAboutAnnotation(annotationOffsets,
+			"it does nothing alone: name the connector in the annotation "+annotationMirrorConnector)
+	case !hasAction:
+		return in.warnAboutAnnotation(annotationMirrorConnector,
+			"it does nothing alone: say what to do in the annotation "+annotationOffsets)
 	}
 	for _, c := range in.connectors() {
 		if c.name != name {
 			continue
 		}
-		if missing := c.missingFor(action); len(missing) > 0 {
-			return in.warnOf(annotationOffsets, "Strimzi cannot "+action+" the offsets: set "+strings.Join(missing, " and "))
+		if missing := c.missingSettingsFor(action); len(missing) > 0 {
+			return in.warnAboutAnnotation(annotationOffsets,
+				"Strimzi cannot "+action+" the offsets: set "+strings.Join(missing, " and "))
 		}
 	}
 	return nil
 }
 
-// missingFor returns what the user still has to set in the connector's spec before Strimzi can carry out an action on its
+// missingSettingsFor returns what the user still has to set in the connector's spec before Strimzi can carry out an action on its
 // offsets.
-func (c connectorSpec) missingFor(action string) []string {
+func (c connectorSpec) missingSettingsFor(action string) []string {
 	var missing []string
 	if field := action + "Offsets"; (action == "list" || action == "alter") && !c.Has(field) {
 		missing = append(missing, c.Get(field).Path.String())

@@ -11,28 +11,29 @@ import (
 var authentication = rule.Rule[input]{
 	Name:    "client-authentication",
 	Summary: "Each `authentication` type requires its credentials, and the `tls` type also requires an encrypted connection.",
-	Kinds:   withPods,
+	Kinds:   kindsWithPods,
 	Check:   checkAuthentication,
 }
 
-var withPassword = untyped.Variant{Needs: []string{"username", "passwordSecret"}, Ignores: []string{"certificateAndKey", "config", "sasl"}}
+var passwordFields = untyped.Variant{Needs: []string{"username", "passwordSecret"}, Ignores: []string{"certificateAndKey", "config", "sasl"}}
 
-// authentications lists, for each authentication type, the fields that Strimzi requires and the fields that it ignores
+// fieldsByAuthType lists, for each authentication type, the fields that Strimzi requires and the fields that it ignores
 // (AuthenticationUtils in Strimzi).
-var authentications = untyped.Variants{
+var fieldsByAuthType = untyped.Variants{
 	"tls":           {Needs: []string{"certificateAndKey"}, Ignores: []string{"username", "passwordSecret", "config", "sasl"}},
-	"plain":         withPassword,
-	"scram-sha-256": withPassword,
-	"scram-sha-512": withPassword,
+	"plain":         passwordFields,
+	"scram-sha-256": passwordFields,
+	"scram-sha-512": passwordFields,
 	"custom":        {Ignores: []string{"certificateAndKey", "username", "passwordSecret"}},
 }
 
-// connection has the fields bootstrapServers, tls and authentication for one Kafka cluster.
+// connection is the part of a spec that says how to connect to one Kafka cluster. It has the fields bootstrapServers, tls and
+// authentication.
 type connection struct {
 	untyped.Value
-	// ofPods reports that the Connect workers or the bridge themselves use this connection. It is false for a cluster that only
-	// the connectors of a MirrorMaker 2 connect to.
-	ofPods bool
+	// usedByPods reports that the Connect workers or the bridge themselves use this connection. It is false for a cluster that
+	// only the connectors of a MirrorMaker 2 connect to.
+	usedByPods bool
 	// unused reports that nothing uses this connection, so Strimzi does not read all of its fields.
 	unused bool
 }
@@ -44,23 +45,23 @@ func (in input) connections() []connection {
 	case apiv1.KindKafkaConnector:
 		return nil
 	}
-	return []connection{{Value: in.spec, ofPods: true}}
+	return []connection{{Value: in.spec, usedByPods: true}}
 }
 
 func checkAuthentication(in input) []rule.Finding {
 	var all []rule.Finding
 	for _, c := range in.connections() {
 		auth := c.Get("authentication")
-		found := authentications.Check(auth)
-		kind := auth.Get("type")
-		if kind.Text() == "tls" && !c.Has("tls") {
-			found = append(found, kind.Warn("a certificate is only sent on an encrypted connection: add tls beside authentication"))
+		found := fieldsByAuthType.Check(auth)
+		authType := auth.Get("type")
+		if authType.Text() == "tls" && !c.Has("tls") {
+			found = append(found, authType.Warn("a certificate is only sent on an encrypted connection: add tls beside authentication"))
 		}
-		if kind.Text() == "oauth" {
+		if authType.Text() == "oauth" {
 			found = append(found, checkOAuth(auth)...)
 		}
 		// Strimzi validates OAuth only for the connection that the pods themselves use.
-		if c.unused || kind.Text() == "oauth" && !c.ofPods {
+		if c.unused || authType.Text() == "oauth" && !c.usedByPods {
 			rule.OnlyWarn(found)
 		}
 		all = append(all, found...)
@@ -82,7 +83,7 @@ var oauthGrants = [][]string{
 
 var oauthMinimums = []struct {
 	name    string
-	least   float64
+	minimum float64
 	message string
 }{
 	{"connectTimeoutSeconds", 1, "must be above 0"}, {"readTimeoutSeconds", 1, "must be above 0"},
@@ -91,17 +92,17 @@ var oauthMinimums = []struct {
 
 func checkOAuth(auth untyped.Value) []rule.Finding {
 	var found []rule.Finding
-	complete := func(grant []string) bool {
+	hasAllFields := func(grant []string) bool {
 		return !slices.ContainsFunc(grant, func(name string) bool { return !auth.Has(name) })
 	}
-	if !slices.ContainsFunc(oauthGrants, complete) {
+	if !slices.ContainsFunc(oauthGrants, hasAllFields) {
 		f := auth.Refuse("there is no way to get a token: set accessToken or accessTokenLocation, or tokenEndpointUri and clientId with " +
 			"clientSecret, refreshToken, clientAssertion, clientAssertionLocation, or username and passwordSecret")
 		f.Value = ""
 		found = append(found, f)
 	}
 	for _, m := range oauthMinimums {
-		if n, ok := auth.Get(m.name).Number(); ok && n < m.least {
+		if n, ok := auth.Get(m.name).Number(); ok && n < m.minimum {
 			found = append(found, auth.Get(m.name).Refuse(m.message))
 		}
 	}

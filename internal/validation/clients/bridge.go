@@ -9,7 +9,7 @@ import (
 var bridgeHTTP = rule.Rule[input]{
 	Name:    "bridge-http",
 	Summary: "A bridge needs `spec.http`, with a port of at most 65535.",
-	Kinds:   bridge,
+	Kinds:   bridgeKind,
 	Check:   checkHTTP,
 }
 

@@ -21,23 +21,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
+// input is what the rules read: the validated resource, and the other resources that it is compared with.
 type input struct {
 	kind string
 	meta *metav1.ObjectMeta
 	spec untyped.Value
-	// old reports that the manifest has an API version before v1, and so may be meant for a Strimzi release before 0.49.
-	old     bool
-	related rule.Related
+	// isOldAPI reports that the manifest has an API version before v1, and so may be meant for a Strimzi release before 0.49.
+	isOldAPI bool
+	related  rule.Related
 }
 
 // The kinds that rules apply to.
 var (
-	connect     = []string{apiv1.KindKafkaConnect}
-	mirrorMaker = []string{apiv1.KindKafkaMirrorMaker2}
-	connector   = []string{apiv1.KindKafkaConnector}
-	bridge      = []string{apiv1.KindKafkaBridge}
-	withPods    = slices.Concat(connect, mirrorMaker, bridge)
-	allKinds    = slices.Concat(withPods, connector)
+	connectKind     = []string{apiv1.KindKafkaConnect}
+	mirrorMakerKind = []string{apiv1.KindKafkaMirrorMaker2}
+	connectorKind   = []string{apiv1.KindKafkaConnector}
+	bridgeKind      = []string{apiv1.KindKafkaBridge}
+	kindsWithPods   = slices.Concat(connectKind, mirrorMakerKind, bridgeKind)
+	allKinds        = slices.Concat(kindsWithPods, connectorKind)
 )
 
 var rules = []rule.Rule[input]{
@@ -48,8 +49,8 @@ var rules = []rule.Rule[input]{
 	optionIgnored,
 	variableIgnored,
 	volumeRejected,
-	build,
-	plugin,
+	connectBuild,
+	connectPlugin,
 	mirrorAlias,
 	mirrorPattern,
 	connectorClass,
@@ -59,8 +60,7 @@ var rules = []rule.Rule[input]{
 	bridgeHTTP,
 }
 
-// rulesOf has the rules by kind.
-var rulesOf = func() map[string][]rule.Rule[input] {
+var rulesByKind = func() map[string][]rule.Rule[input] {
 	byKind := map[string][]rule.Rule[input]{}
 	for _, r := range rules {
 		for _, kind := range r.Kinds {
@@ -91,22 +91,24 @@ func Validate(object, old *untyped.Object, related rule.Related) rule.Result {
 	})
 }
 
+// check applies this package's rules to a resource. For the kinds that have pods, it also applies the shared rules for CPU and
+// memory, logging, metrics and labels.
 func check(kind string, t metav1.TypeMeta, meta *metav1.ObjectMeta, spec []byte, related rule.Related) []rule.Finding {
-	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), old: untyped.IsOld(t), related: related}
-	found := append(rule.Run(rulesOf[kind], in), pause.Check(meta.Annotations)...)
+	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), isOldAPI: untyped.IsOld(t), related: related}
+	found := append(rule.Run(rulesByKind[kind], in), pause.Check(meta.Annotations)...)
 	if kind == apiv1.KindKafkaConnector {
 		return found
 	}
-	raw, build := &apiextensionsv1.JSON{Raw: spec}, in.spec.Get("build")
-	for _, c := range []compute.Container{compute.Read(in.spec.Path, raw), compute.Read(build.Path, build.JSON())} {
-		c.ZeroWorks = in.old
+	raw, buildSpec := &apiextensionsv1.JSON{Raw: spec}, in.spec.Get("build")
+	for _, c := range []compute.Container{compute.Read(in.spec.Path, raw), compute.Read(buildSpec.Path, buildSpec.JSON())} {
+		c.ZeroWorks = in.isOldAPI
 		found = append(found, compute.Check(c)...)
 	}
-	shared := append(component.Check(component.Read(in.spec.Path, raw)), component.CheckLabels(meta)...)
-	if in.old { // older versions of Strimzi had fewer of these checks
-		rule.OnlyWarn(shared)
+	componentFindings := append(component.Check(component.Read(in.spec.Path, raw)), component.CheckLabels(meta)...)
+	if in.isOldAPI { // older versions of Strimzi had fewer of these checks
+		rule.OnlyWarn(componentFindings)
 	}
-	return append(found, shared...)
+	return append(found, componentFindings...)
 }
 
 //go:embed examples

@@ -10,22 +10,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// connectorSpec is the spec of a KafkaConnector, or of one connector of a MirrorMaker 2 mirror.
+// connectorSpec is the spec of a KafkaConnector, or of one connector in spec.mirrors of a KafkaMirrorMaker2.
 type connectorSpec struct {
 	untyped.Value
-	// name is the name that a mirror's connector has in Kafka Connect.
+	// name is the name that a MirrorMaker 2 connector has in Kafka Connect, such as a->b.MirrorSourceConnector. It is empty for
+	// a KafkaConnector.
 	name string
 }
 
-// maxAlias is the longest cluster alias that Strimzi's CRD allows.
-const maxAlias = 100
+// maxAliasLength is the longest cluster alias that Strimzi's CRD allows.
+const maxAliasLength = 100
 
 func (in input) connectors() []connectorSpec {
 	if in.kind == apiv1.KindKafkaConnector {
 		return []connectorSpec{{Value: in.spec}}
 	}
 	var all []connectorSpec
-	target := words.CutEnd(targetAlias(in.spec).Text(), maxAlias)
+	target := words.CutEnd(targetAlias(in.spec).Text(), maxAliasLength)
 	for _, m := range mirrorsOf(in.spec) {
 		for _, c := range mirrorConnectors {
 			if m.Has(c.field) {
@@ -39,7 +40,7 @@ func (in input) connectors() []connectorSpec {
 var connectorClass = rule.Rule[input]{
 	Name:    "connector-class",
 	Summary: "Connect rejects a connector without `class`.",
-	Kinds:   connector,
+	Kinds:   connectorKind,
 	Reads:   rule.ReadsSection,
 	Check: func(in input) []rule.Finding {
 		if class := in.spec.Get("class"); in.spec.Exists() && class.IsEmpty() {
@@ -52,7 +53,7 @@ var connectorClass = rule.Rule[input]{
 var connectorLabelMissing = rule.Rule[input]{
 	Name:    "connector-cluster-label-missing",
 	Summary: "Without the `strimzi.io/cluster` label, the connector is not created.",
-	Kinds:   connector,
+	Kinds:   connectorKind,
 	Reads:   rule.ReadsSection,
 	Check: func(in input) []rule.Finding {
 		if in.meta.Labels[apiv1.LabelCluster] != "" {
@@ -65,7 +66,7 @@ var connectorLabelMissing = rule.Rule[input]{
 var connectorNotRun = rule.Rule[input]{
 	Name:    "connector-not-run",
 	Summary: "A connector runs only if its `KafkaConnect` has at least one worker and the `strimzi.io/use-connector-resources` annotation.",
-	Kinds:   connector,
+	Kinds:   connectorKind,
 	Check:   checkConnectorNotRun,
 }
 

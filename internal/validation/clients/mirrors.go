@@ -9,8 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// In API version v1, a MirrorMaker 2 has spec.target, and a source in each mirror. In v1beta2, it can either have these fields,
-// or refer to the aliases of spec.clusters in connectCluster, sourceCluster and targetCluster.
+// This file has the rules for spec.mirrors of a KafkaMirrorMaker2. Each entry, a mirror, copies from one source cluster to the
+// target cluster. A spec can describe these clusters in two ways:
+//   - In all API versions, spec.target describes the target, and the field source of each mirror describes its source.
+//   - Only in v1beta2, spec.clusters can list all clusters instead. The fields connectCluster, sourceCluster and targetCluster
+//     then refer to the clusters by their aliases.
 
 // mirrorConnectors lists the connectors that a mirror can have, each with its field in the mirror and its Java class.
 var mirrorConnectors = []struct{ field, class string }{
@@ -35,21 +38,23 @@ func targetAlias(spec untyped.Value) untyped.Value {
 	return spec.Get("connectCluster")
 }
 
+// mirrorConnections returns the connection settings of every Kafka cluster in a MirrorMaker 2 spec. A source cluster is unused
+// if no mirror from it has a connector.
 func mirrorConnections(spec untyped.Value) []connection {
-	all := []connection{{Value: spec.Get("target"), ofPods: true}}
-	used := map[string]bool{}
+	all := []connection{{Value: spec.Get("target"), usedByPods: true}}
+	usedAliases := map[string]bool{}
 	for _, m := range mirrorsOf(spec) {
-		runs := slices.ContainsFunc(mirrorConnectors, func(c struct{ field, class string }) bool { return m.Has(c.field) })
+		hasConnector := slices.ContainsFunc(mirrorConnectors, func(c struct{ field, class string }) bool { return m.Has(c.field) })
 		if m.Has("source") {
-			all = append(all, connection{Value: m.Get("source"), unused: !runs})
-		} else if runs {
-			used[sourceAlias(m).Text()] = true
+			all = append(all, connection{Value: m.Get("source"), unused: !hasConnector})
+		} else if hasConnector {
+			usedAliases[sourceAlias(m).Text()] = true
 		}
 	}
 	for _, c := range spec.Get("clusters").Items("alias") {
 		alias := c.Get("alias").Text()
-		ofPods := !spec.Has("target") && alias == targetAlias(spec).Text()
-		all = append(all, connection{Value: c, ofPods: ofPods, unused: !ofPods && !used[alias]})
+		usedByPods := !spec.Has("target") && alias == targetAlias(spec).Text()
+		all = append(all, connection{Value: c, usedByPods: usedByPods, unused: !usedByPods && !usedAliases[alias]})
 	}
 	return all
 }
@@ -57,8 +62,10 @@ func mirrorConnections(spec untyped.Value) []connection {
 var mirrorAlias = rule.Rule[input]{
 	Name:    "mirror-alias",
 	Summary: "The target and the source of each mirror need different aliases. In `v1beta2` each alias must be one of `spec.clusters`.",
-	Kinds:   mirrorMaker,
-	Check:   func(in input) []rule.Finding { return append(checkRepeatedAliases(in.spec), checkReferences(in)...) },
+	Kinds:   mirrorMakerKind,
+	Check: func(in input) []rule.Finding {
+		return append(checkRepeatedAliases(in.spec), checkV1beta2Aliases(in)...)
+	},
 }
 
 // checkRepeatedAliases warns if a mirror's source has the same alias as the target or as another source. It does not refuse,
@@ -76,11 +83,11 @@ func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	return found
 }
 
-// checkReferences checks a v1beta2 spec as Strimzi 0.51 does (KafkaMirrorMaker2Cluster): above all, each alias must name an
+// checkV1beta2Aliases checks a v1beta2 spec as Strimzi 0.51 does (KafkaMirrorMaker2Cluster): above all, each alias must name an
 // entry of spec.clusters. A fault that Strimzi 0.45 still accepted (KafkaMirrorMaker2Connectors) only causes a warning.
-func checkReferences(in input) []rule.Finding {
+func checkV1beta2Aliases(in input) []rule.Finding {
 	spec := in.spec
-	if !in.old && !spec.Has("clusters") {
+	if !in.isOldAPI && !spec.Has("clusters") {
 		return nil
 	}
 	var found []rule.Finding
@@ -93,58 +100,61 @@ func checkReferences(in input) []rule.Finding {
 		aliases[alias.Text()] = true
 	}
 	if !spec.Has("target") {
-		found = append(found, checkReference(targetAlias(spec), aliases)...)
+		found = append(found, checkAliasExists(targetAlias(spec), aliases)...)
 	}
 	if mirrors := spec.Get("mirrors"); mirrors.IsEmpty() {
 		found = append(found, mirrors.Warn("Strimzi 0.51 rejects a MirrorMaker 2 without mirrors: add one"))
 	}
 	for _, m := range mirrorsOf(spec) {
 		if !m.Has("source") {
-			found = append(found, checkReference(sourceAlias(m), aliases)...)
+			found = append(found, checkAliasExists(sourceAlias(m), aliases)...)
 		}
-		found = append(found, checkTarget(m.Get("targetCluster"), targetAlias(spec), aliases)...)
+		found = append(found, checkMirrorTarget(m.Get("targetCluster"), targetAlias(spec), aliases)...)
 	}
 	return found
 }
 
-func checkReference(alias untyped.Value, aliases map[string]bool) []rule.Finding {
+func checkAliasExists(alias untyped.Value, aliases map[string]bool) []rule.Finding {
 	if alias.Exists() && aliases[alias.Text()] {
 		return nil
 	}
 	return []rule.Finding{alias.Refuse("must be the alias of one of spec.clusters")}
 }
 
-func checkTarget(alias, ofWorkers untyped.Value, aliases map[string]bool) []rule.Finding {
+// checkMirrorTarget checks the targetCluster of a v1beta2 mirror, which should be the cluster that the Connect workers use.
+func checkMirrorTarget(alias, workersAlias untyped.Value, aliases map[string]bool) []rule.Finding {
 	switch {
-	case !alias.Exists() || alias.Text() == ofWorkers.Text():
+	case !alias.Exists() || alias.Text() == workersAlias.Text():
 		return nil
 	case aliases[alias.Text()]:
-		return []rule.Finding{alias.Warn("Strimzi 0.51 rejects another target than " + ofWorkers.Path.String() + ": use one MirrorMaker 2 for each target")}
+		return []rule.Finding{alias.Warn("Strimzi 0.51 rejects another target than " + workersAlias.Path.String() +
+			": use one MirrorMaker 2 for each target")}
 	}
-	return checkReference(alias, aliases)
+	return checkAliasExists(alias, aliases)
 }
 
 var mirrorPattern = rule.Rule[input]{
 	Name:    "mirror-pattern",
 	Summary: "Topic and group patterns must be comma-separated regular expressions. A single `*` is not a valid regular expression.",
-	Kinds:   mirrorMaker,
+	Kinds:   mirrorMakerKind,
 	Reads:   rule.ReadsValue,
 	Check:   checkPatterns,
 }
 
-// maxPatterns is the total length, in bytes, of the topic and group patterns that are checked in one resource.
-const maxPatterns = 8 << 10
+// maxPatternBytes limits the total length of the topic and group patterns that are parsed for one resource. The patterns beyond
+// that limit are not checked.
+const maxPatternBytes = 8 << 10
 
 // checkPatterns warns about a topic or group pattern that is not a valid regular expression. It does not refuse, because the
 // workers still start, and only the connector that uses the pattern fails. Like Kafka, it joins the comma-separated parts of a
 // pattern into one expression (MirrorUtils.compilePatternList).
 func checkPatterns(in input) []rule.Finding {
 	var found []rule.Finding
-	parsed := 0
+	parsedBytes := 0
 	for _, m := range mirrorsOf(in.spec) {
 		for _, name := range []string{"topicsPattern", "topicsExcludePattern", "groupsPattern", "groupsExcludePattern"} {
 			pattern := m.Get(name)
-			if parsed += len(pattern.Text()); parsed > maxPatterns {
+			if parsedBytes += len(pattern.Text()); parsedBytes > maxPatternBytes {
 				return found
 			}
 			parts := strings.Split(pattern.Text(), ",")

@@ -14,7 +14,7 @@ import (
 var nameIllegal = rule.Rule[input]{
 	Name:    "client-name",
 	Summary: "The resource name becomes part of a Service name, which is limited to 63 characters and cannot contain dots.",
-	Kinds:   withPods,
+	Kinds:   kindsWithPods,
 	Reads:   rule.ReadsValue,
 	Check:   checkName,
 }
@@ -26,12 +26,13 @@ var serviceSuffixes = map[string]string{
 
 func checkName(in input) []rule.Finding {
 	name, suffix := in.meta.Name, serviceSuffixes[in.kind]
-	most := utilvalidation.DNS1123LabelMaxLength - len(suffix)
-	if len(name) <= most && !strings.Contains(name, ".") {
+	maxLength := utilvalidation.DNS1123LabelMaxLength - len(suffix)
+	if len(name) <= maxLength && !strings.Contains(name, ".") {
 		return nil
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: name,
-		Message: fmt.Sprintf("Kubernetes rejects a Service with this name and the ending %s: use at most %d characters, and no dots", suffix, most),
+		Message: fmt.Sprintf("Kubernetes rejects a Service with this name and the ending %s: use at most %d characters, and no dots",
+			suffix, maxLength),
 	}}
 }

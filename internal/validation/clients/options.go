@@ -9,17 +9,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// filter describes which keys Strimzi drops from a config (see AbstractConfiguration and the constants in Strimzi's API).
-type filter struct {
-	// Strimzi drops the keys that begin with one of prefixes, except for the keys in exceptions.
-	prefixes, exceptions []string
-	// only, if set, makes Strimzi drop every key that does not have one of these prefixes.
-	only []string
-	// fields has the keys that Strimzi drops because it sets them itself. Each key maps to the field next to "config" that the
-	// user should set instead, or to an empty string if there is no such field.
-	fields map[string]string
-	// optionalFields is like fields, but Strimzi drops the key only if the field is set. In v1beta2, the field may be missing.
-	optionalFields map[string]string
+// This file has the rules for the "config" maps in a spec, whose entries the rules call options. Strimzi silently drops some
+// keys from these maps, mostly because it sets them itself.
+
+// keyFilter describes which keys Strimzi drops from a config (see AbstractConfiguration and the constants in Strimzi's API).
+type keyFilter struct {
+	// Strimzi drops the keys that begin with one of droppedPrefixes, except for the keys in exceptions.
+	droppedPrefixes, exceptions []string
+	// allowedPrefixes, if set, makes Strimzi drop every key that does not have one of these prefixes.
+	allowedPrefixes []string
+	// replacedByField has the keys that Strimzi drops because it sets them itself. Each key maps to the field next to "config"
+	// that the user should set instead, or to an empty string if there is no such field.
+	replacedByField map[string]string
+	// replacedIfFieldSet is like replacedByField, but Strimzi drops the key only if the field is set. For example, the key
+	// group.id stays in effect in a v1beta2 spec that has no groupId.
+	replacedIfFieldSet map[string]string
 }
 
 var (
@@ -31,26 +35,29 @@ var (
 		"config.storage.topic": "configStorageTopic", "offset.storage.topic": "offsetStorageTopic", "status.storage.topic": "statusStorageTopic",
 	}
 
-	ofConnect = filter{
-		prefixes: slices.Concat(workerPrefixes, []string{"prometheus.metrics.reporter."}), exceptions: clientExceptions, optionalFields: workerFields,
+	connectFilter = keyFilter{
+		droppedPrefixes: slices.Concat(workerPrefixes, []string{"prometheus.metrics.reporter."}),
+		exceptions:      clientExceptions, replacedIfFieldSet: workerFields,
 	}
-	ofMirrorMaker          = filter{prefixes: workerPrefixes, exceptions: clientExceptions, optionalFields: workerFields}
-	ofConnector            = filter{fields: map[string]string{"name": "", "connector.class": "class", "tasks.max": "tasksMax", "connector.plugin.version": "version"}}
-	ofCustomAuthentication = filter{only: []string{"sasl.", "ssl.keystore."}}
-	ofBridge               = map[string]filter{
-		"":            {prefixes: []string{"kafka.", "http.", "bridge.metrics."}, fields: map[string]string{"bridge.id": "", "bridge.tracing": "", "bridge.metrics": ""}},
-		"adminClient": {prefixes: clientPrefixes, exceptions: clientExceptions},
-		"producer":    {prefixes: clientPrefixes, exceptions: clientExceptions},
-		"consumer":    {prefixes: slices.Concat(clientPrefixes, []string{"group.id"}), exceptions: clientExceptions},
-		"http.tls":    {prefixes: []string{"ssl."}, exceptions: []string{"ssl.enabled.cipher.suites", "ssl.enabled.protocols"}},
+	mirrorMakerFilter = keyFilter{droppedPrefixes: workerPrefixes, exceptions: clientExceptions, replacedIfFieldSet: workerFields}
+	connectorFilter   = keyFilter{replacedByField: map[string]string{"name": "", "connector.class": "class", "tasks.max": "tasksMax", "connector.plugin.version": "version"}}
+	customAuthFilter  = keyFilter{allowedPrefixes: []string{"sasl.", "ssl.keystore."}}
+	// bridgeFilters is keyed by the path, below spec, of the object that has the config. The key "" is for spec.config.
+	bridgeFilters = map[string]keyFilter{
+		"": {droppedPrefixes: []string{"kafka.", "http.", "bridge.metrics."},
+			replacedByField: map[string]string{"bridge.id": "", "bridge.tracing": "", "bridge.metrics": ""}},
+		"adminClient": {droppedPrefixes: clientPrefixes, exceptions: clientExceptions},
+		"producer":    {droppedPrefixes: clientPrefixes, exceptions: clientExceptions},
+		"consumer":    {droppedPrefixes: slices.Concat(clientPrefixes, []string{"group.id"}), exceptions: clientExceptions},
+		"http.tls":    {droppedPrefixes: []string{"ssl."}, exceptions: []string{"ssl.enabled.cipher.suites", "ssl.enabled.protocols"}},
 	}
 )
 
-// config is one config map in a spec, with the filter that Strimzi applies to it.
+// config is one "config" field in a spec, with the filter that Strimzi applies to its keys.
 type config struct {
 	// parent is the object that contains the field "config".
 	parent untyped.Value
-	filter
+	keyFilter
 	// unused reports that Strimzi might never read this config.
 	unused bool
 }
@@ -59,21 +66,21 @@ func (in input) configs() []config {
 	var all []config
 	for _, c := range in.connections() {
 		if auth := c.Get("authentication"); auth.Get("type").Text() == "custom" {
-			all = append(all, config{parent: auth, filter: ofCustomAuthentication, unused: c.unused})
+			all = append(all, config{parent: auth, keyFilter: customAuthFilter, unused: c.unused})
 		}
 		if in.kind == apiv1.KindKafkaMirrorMaker2 {
-			all = append(all, configOfCluster(c))
+			all = append(all, mirrorClusterConfig(c))
 		}
 	}
 	for _, c := range in.connectors() {
-		all = append(all, config{parent: c.Value, filter: ofConnector})
+		all = append(all, config{parent: c.Value, keyFilter: connectorFilter})
 	}
 	switch in.kind {
 	case apiv1.KindKafkaConnect:
-		all = append(all, config{parent: in.spec, filter: ofConnect})
+		all = append(all, config{parent: in.spec, keyFilter: connectFilter})
 	case apiv1.KindKafkaBridge:
-		for path, f := range ofBridge {
-			c := config{parent: in.spec, filter: f}
+		for path, f := range bridgeFilters {
+			c := config{parent: in.spec, keyFilter: f}
 			if path != "" {
 				c.parent = in.spec.Get(path)
 			}
@@ -83,11 +90,11 @@ func (in input) configs() []config {
 	return all
 }
 
-// configOfCluster returns the config of one MirrorMaker 2 cluster. Strimzi filters the config for the workers, but passes all
-// keys to the connectors.
-func configOfCluster(c connection) config {
-	if c.ofPods {
-		return config{parent: c.Value, filter: ofMirrorMaker}
+// mirrorClusterConfig returns the config of one Kafka cluster in a MirrorMaker 2 spec. Strimzi filters the keys only for the
+// cluster that the Connect workers use. For the other clusters, it passes all keys to the connectors.
+func mirrorClusterConfig(c connection) config {
+	if c.usedByPods {
+		return config{parent: c.Value, keyFilter: mirrorMakerFilter}
 	}
 	return config{parent: c.Value, unused: c.unused}
 }
@@ -107,15 +114,15 @@ func checkOptionValues(in input) []rule.Finding {
 	for _, c := range in.configs() {
 		options := c.parent.Get("config")
 		for _, key := range options.Keys() {
-			const noScalar = "Strimzi rejects lists and maps in options: write one string, with commas between the items of a list"
+			const notScalarMessage = "Strimzi rejects lists and maps in options: write one string, with commas between the items of a list"
 			switch option := options.Key(key); {
 			case option.IsScalar():
 			case !option.Exists():
 				found = append(found, option.Warn(`Strimzi rejects an option without a value: remove it, or write "" for an empty one`))
 			case c.unused:
-				found = append(found, option.Warn(noScalar))
+				found = append(found, option.Warn(notScalarMessage))
 			default:
-				found = append(found, option.Refuse(noScalar))
+				found = append(found, option.Refuse(notScalarMessage))
 			}
 		}
 	}
@@ -135,37 +142,37 @@ func checkOptionsIgnored(in input) []rule.Finding {
 		options := c.parent.Get("config")
 		for _, key := range options.Keys() {
 			option := options.Key(key)
-			if fix := c.fix(key, option.Text()); fix != "" && !in.repeatsName(key, option) {
-				found = append(found, option.Warn("Strimzi ignores this option: "+fix))
+			if advice := c.adviceIfDropped(key, option.Text()); advice != "" && !in.repeatsConnectorName(key, option) {
+				found = append(found, option.Warn("Strimzi ignores this option: "+advice))
 			}
 		}
 	}
 	return found
 }
 
-// repeatsName reports whether a config entry only repeats the name that the connector already has.
-func (in input) repeatsName(key string, option untyped.Value) bool {
+// repeatsConnectorName reports whether a config entry only repeats the name that the connector already has.
+func (in input) repeatsConnectorName(key string, option untyped.Value) bool {
 	return key == "name" && option.Text() == in.meta.Name
 }
 
-// fix returns advice for a key that Strimzi drops. It returns an empty string if Strimzi keeps the key, or if the field that
-// replaces the key has the same value.
-func (c config) fix(key, value string) string {
-	lower := strings.ToLower(key)
-	begins := func(prefix string) bool { return strings.HasPrefix(lower, prefix) }
-	field, replaced := c.fields[lower]
-	if optional := c.optionalFields[lower]; c.parent.Has(optional) {
-		field, replaced = optional, true
+// adviceIfDropped returns advice for a key that Strimzi drops. It returns an empty string if Strimzi keeps the key, or if the
+// field that replaces the key has the same value.
+func (c config) adviceIfDropped(key, value string) string {
+	lowerKey := strings.ToLower(key)
+	keyHasPrefix := func(prefix string) bool { return strings.HasPrefix(lowerKey, prefix) }
+	field, setByStrimzi := c.replacedByField[lowerKey]
+	if optional := c.replacedIfFieldSet[lowerKey]; c.parent.Has(optional) {
+		field, setByStrimzi = optional, true
 	}
 	switch {
-	case replaced && field != "":
+	case setByStrimzi && field != "":
 		if c.parent.Get(field).Text() == value {
 			return ""
 		}
 		return "set the field " + field + " instead"
-	case c.only != nil && !slices.ContainsFunc(c.only, begins):
-		return "remove it; only options that begin with " + strings.Join(c.only, " or ") + " work here"
-	case replaced, slices.ContainsFunc(c.prefixes, begins) && !slices.Contains(c.exceptions, key):
+	case c.allowedPrefixes != nil && !slices.ContainsFunc(c.allowedPrefixes, keyHasPrefix):
+		return "remove it; only options that begin with " + strings.Join(c.allowedPrefixes, " or ") + " work here"
+	case setByStrimzi, slices.ContainsFunc(c.droppedPrefixes, keyHasPrefix) && !slices.Contains(c.exceptions, key):
 		return "remove it, and use the fields of the resource for what it should set"
 	}
 	return ""

@@ -9,20 +9,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-var build = rule.Rule[input]{
+var connectBuild = rule.Rule[input]{
 	Name: "connect-build",
 	Summary: "A build requires unique plugin names, complete artifacts, build options that Strimzi allows, and an output image that differs from " +
 		"`spec.image`.",
-	Kinds: connect,
+	Kinds: connectKind,
 	Check: checkBuild,
 }
 
-var download = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
+var urlArtifactFields = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
 
-// artifacts lists, for each type of build artifact, the fields that Strimzi requires and the fields that it ignores
+// fieldsByArtifactType lists, for each type of build artifact, the fields that Strimzi requires and the fields that it ignores
 // (KafkaConnectDockerfile in Strimzi).
-var artifacts = untyped.Variants{
-	"jar": download, "tgz": download, "zip": download, "other": download,
+var fieldsByArtifactType = untyped.Variants{
+	"jar": urlArtifactFields, "tgz": urlArtifactFields, "zip": urlArtifactFields, "other": urlArtifactFields,
 	"maven": {NeedsText: []string{"group", "artifact", "version"}, Ignores: []string{"url", "sha512sum"}},
 }
 
@@ -37,7 +37,7 @@ func checkBuild(in input) []rule.Finding {
 		}
 		names[name.Text()] = true
 		for _, a := range p.Get("artifacts").Items("") {
-			found = append(found, artifacts.Check(a)...)
+			found = append(found, fieldsByArtifactType.Check(a)...)
 		}
 	}
 	output := in.spec.Get("build.output")
@@ -52,81 +52,87 @@ func checkBuild(in input) []rule.Finding {
 
 // The command-line options that Strimzi allows for the image builders Kaniko and Buildah (DockerOutput in Strimzi's API).
 var (
-	kaniko = strings.Fields(`--custom-platform --customPlatform --ignore-path --insecure --insecure-pull --insecure-registry --log-format
+	kanikoOptions = strings.Fields(`--custom-platform --customPlatform --ignore-path --insecure --insecure-pull --insecure-registry --log-format
 		--log-timestamp --registry-certificate --registry-client-cert --registry-mirror --reproducible --single-snapshot --skip-tls-verify
 		--skip-tls-verify-pull --skip-tls-verify-registry --snapshotMode --use-new-run --verbosity`)
-	buildahBuild = strings.Fields("--authfile --cert-dir --creds --decryption-key --retry --retry-delay --tls-verify")
-	buildahPush  = strings.Fields("--authfile --cert-dir --creds --quiet --retry --retry-delay --tls-verify")
+	buildahBuildOptions = strings.Fields("--authfile --cert-dir --creds --decryption-key --retry --retry-delay --tls-verify")
+	buildahPushOptions  = strings.Fields("--authfile --cert-dir --creds --quiet --retry --retry-delay --tls-verify")
 )
 
 // checkBuildOptions refuses only the options that no image builder accepts, because a feature gate of Strimzi's operator chooses
 // the builder.
 func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 	var found []rule.Finding
-	each := func(field string, allowed []string, do func(option untyped.Value)) {
+	forEachDisallowed := func(field string, allowed []string, do func(option untyped.Value)) {
 		for _, option := range output.Get(field).Items("") {
 			if name, _, _ := strings.Cut(option.Text(), "="); !slices.Contains(allowed, name) {
 				do(option)
 			}
 		}
 	}
-	const buildah = "Strimzi rejects it if it builds with Buildah, its default: use only "
-	each("additionalKanikoOptions", kaniko, func(o untyped.Value) {
-		found = append(found, o.Refuse("Strimzi rejects it: use only "+strings.Join(kaniko, ", ")))
+	const buildahWarning = "Strimzi rejects it if it builds with Buildah, its default: use only "
+	forEachDisallowed("additionalKanikoOptions", kanikoOptions, func(o untyped.Value) {
+		found = append(found, o.Refuse("Strimzi rejects it: use only "+strings.Join(kanikoOptions, ", ")))
 	})
-	each("additionalBuildOptions", slices.Concat(buildahBuild, kaniko), func(o untyped.Value) {
+	forEachDisallowed("additionalBuildOptions", slices.Concat(buildahBuildOptions, kanikoOptions), func(o untyped.Value) {
 		found = append(found, o.Refuse(fmt.Sprintf("Strimzi rejects it: use only %s with Buildah, or %s with Kaniko",
-			strings.Join(buildahBuild, ", "), strings.Join(kaniko, ", "))))
+			strings.Join(buildahBuildOptions, ", "), strings.Join(kanikoOptions, ", "))))
 	})
-	if !in.old { // older Strimzi releases build with Kaniko by default
-		each("additionalBuildOptions", buildahBuild, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahBuild, ", "))) })
+	if !in.isOldAPI { // older Strimzi releases build with Kaniko by default
+		forEachDisallowed("additionalBuildOptions", buildahBuildOptions, func(o untyped.Value) {
+			found = append(found, o.Warn(buildahWarning+strings.Join(buildahBuildOptions, ", ")))
+		})
 	}
-	each("additionalPushOptions", buildahPush, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahPush, ", "))) })
+	forEachDisallowed("additionalPushOptions", buildahPushOptions, func(o untyped.Value) {
+		found = append(found, o.Warn(buildahWarning+strings.Join(buildahPushOptions, ", ")))
+	})
 	return found
 }
 
-var plugin = rule.Rule[input]{
+var connectPlugin = rule.Rule[input]{
 	Name: "connect-plugin",
 	Summary: "Each artifact in `spec.plugins` becomes a volume, so a plugin name is limited to 47 characters and cannot contain `_`. For the same reason, an image " +
 		"cannot be listed twice.",
-	Kinds: connect,
+	Kinds: connectKind,
 	Reads: rule.ReadsValue,
 	Check: checkPlugins,
 }
 
-// maxPluginName is the longest name that a plugin can have. Strimzi names the plugin's volume plugin-<name>-<8-character hash>,
-// and a volume name is limited to 63 characters (KafkaConnectCluster.getMountedPluginVolumes).
-const maxPluginName = 63 - len("plugin--") - 8
+// maxPluginNameLength is the longest name that a plugin can have. Strimzi names the plugin's volume plugin-<name>-<8-character
+// hash>, and a volume name is limited to 63 characters (KafkaConnectCluster.getMountedPluginVolumes).
+const maxPluginNameLength = 63 - len("plugin--") - 8
 
 func checkPlugins(in input) []rule.Finding {
 	var found []rule.Finding
-	mounted := map[string]map[string]bool{}
+	imagesByPlugin := map[string]map[string]bool{}
 	for _, p := range in.spec.Get("plugins").Items("name") {
 		name, list := p.Get("name"), p.Get("artifacts")
 		switch text := name.Text(); {
 		case !list.Exists(): // the schema check reports the missing list
 		case list.IsEmpty():
 			found = append(found, list.Warn("Strimzi ignores a plugin without artifacts: add its image"))
-		case len(text) > maxPluginName || strings.Contains(text, "_"):
-			found = append(found, name.Refuse(fmt.Sprintf("Kubernetes rejects the volume of this plugin: use at most %d characters, and '-' for '_'", maxPluginName)))
+		case len(text) > maxPluginNameLength || strings.Contains(text, "_"):
+			found = append(found, name.Refuse(fmt.Sprintf("Kubernetes rejects the volume of this plugin: use at most %d characters, and '-' for '_'",
+				maxPluginNameLength)))
 		}
-		if mounted[name.Text()] == nil {
-			mounted[name.Text()] = map[string]bool{}
+		if imagesByPlugin[name.Text()] == nil {
+			imagesByPlugin[name.Text()] = map[string]bool{}
 		}
-		found = append(found, checkImages(list, mounted[name.Text()])...)
+		found = append(found, checkImages(list, imagesByPlugin[name.Text()])...)
 	}
 	return found
 }
 
-// checkImages checks the images of a plugin, and adds them to mounted, the set of images that are mounted under the plugin's name.
-func checkImages(list untyped.Value, mounted map[string]bool) []rule.Finding {
+// checkImages checks the images in the artifacts list of a plugin. seenImages has the images that were already listed under the
+// same plugin name, and checkImages adds this list's images to it.
+func checkImages(list untyped.Value, seenImages map[string]bool) []rule.Finding {
 	var found []rule.Finding
 	for _, a := range list.Items("reference") {
 		image, policy := a.Get("reference"), a.Get("pullPolicy")
-		if image.Exists() && mounted[image.Text()] {
+		if image.Exists() && seenImages[image.Text()] {
 			found = append(found, image.Refuse("the plugin has this image already, and Kubernetes rejects two volumes with one name: remove one"))
 		}
-		mounted[image.Text()] = true
+		seenImages[image.Text()] = true
 		if !slices.Contains([]string{"", "Always", "IfNotPresent", "Never"}, policy.Text()) {
 			found = append(found, policy.Refuse("supported values: Always, IfNotPresent, Never"))
 		}

@@ -11,7 +11,7 @@ import (
 var variableIgnored = rule.Rule[input]{
 	Name:    "client-variable-ignored",
 	Summary: "Strimzi ignores environment variables that have no value or that it sets itself.",
-	Kinds:   withPods,
+	Kinds:   kindsWithPods,
 	Check:   checkVariables,
 }
 
@@ -21,13 +21,13 @@ func checkVariables(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, container := range []string{"connectContainer", "bridgeContainer", "initContainer", "buildContainer"} {
 		variables := in.spec.Get("template").Get(container).Get("env").Items("name")
-		var own map[string]string
+		var strimziVars map[string]string
 		if len(variables) > 0 && (container == "connectContainer" || container == "bridgeContainer") {
-			own = in.ownVariables()
+			strimziVars = in.variablesSetByStrimzi()
 		}
 		for _, v := range variables {
 			name, from := v.Get("name"), v.Get("valueFrom")
-			if field := own[name.Text()]; field != "" {
+			if field := strimziVars[name.Text()]; field != "" {
 				found = append(found, name.Warn("Strimzi sets this variable itself, and ignores this one: use spec."+field))
 			} else if !v.Has("value") && !from.Has("secretKeyRef") && !from.Has("configMapKeyRef") {
 				found = append(found, name.Warn("Strimzi ignores a variable without a value: set value, valueFrom.secretKeyRef or valueFrom.configMapKeyRef"))
@@ -37,43 +37,43 @@ func checkVariables(in input) []rule.Finding {
 	return found
 }
 
-// ownVariables returns the variables that Strimzi sets in the main container, each with the field that decides its value (see
-// getEnvVars in Strimzi's model classes, and JvmOptionUtils).
-func (in input) ownVariables() map[string]string {
+// variablesSetByStrimzi returns the variables that Strimzi sets in the main container, each with the field that decides its
+// value (see getEnvVars in Strimzi's model classes, and JvmOptionUtils).
+func (in input) variablesSetByStrimzi() map[string]string {
 	jvm, resources := in.spec.Get("jvmOptions"), in.spec.Get("resources")
-	own := map[string]string{"STRIMZI_GC_LOG_ENABLED": "jvmOptions.gcLoggingEnabled"}
+	variables := map[string]string{"STRIMZI_GC_LOG_ENABLED": "jvmOptions.gcLoggingEnabled"}
 	if in.kind != apiv1.KindKafkaBridge {
-		own = map[string]string{"STRIMZI_KAFKA_GC_LOG_ENABLED": "jvmOptions.gcLoggingEnabled", "KAFKA_CONNECT_JMX_EXPORTER_ENABLED": "metricsConfig"}
+		variables = map[string]string{"STRIMZI_KAFKA_GC_LOG_ENABLED": "jvmOptions.gcLoggingEnabled", "KAFKA_CONNECT_JMX_EXPORTER_ENABLED": "metricsConfig"}
 		for name, field := range map[string]string{
 			"STRIMZI_TRACING": "tracing", "KAFKA_JVM_PERFORMANCE_OPTS": "jvmOptions.-XX", "STRIMZI_JAVA_SYSTEM_PROPERTIES": "jvmOptions.javaSystemProperties",
 		} {
 			if !in.spec.Get(field).IsEmpty() {
-				own[name] = field
+				variables[name] = field
 			}
 		}
 	}
-	defaultHeap := !resources.Get("limits").Has("memory") && !resources.Get("requests").Has("memory") && !jvm.Has("-XX")
-	if defaultHeap || jvm.Has("-Xms") || jvm.Has("-Xmx") {
-		own["KAFKA_HEAP_OPTS"] = "jvmOptions"
+	usesDefaultHeap := !resources.Get("limits").Has("memory") && !resources.Get("requests").Has("memory") && !jvm.Has("-XX")
+	if usesDefaultHeap || jvm.Has("-Xms") || jvm.Has("-Xmx") {
+		variables["KAFKA_HEAP_OPTS"] = "jvmOptions"
 	}
-	return own
+	return variables
 }
 
 var volumeRejected = rule.Rule[input]{
 	Name: "client-volume",
 	Summary: "In KafkaBridge pods and KafkaConnect build pods, each volume needs a valid, unique name, and each mount needs an existing volume and a unique path under " +
 		"`/mnt`.",
-	Kinds: slices.Concat(bridge, connect),
+	Kinds: slices.Concat(bridgeKind, connectKind),
 	Check: checkVolumes,
 }
 
-// checkVolumes checks the volumes and mounts of a bridge's pods and of a Connect cluster's build pod. These pods cannot have
-// templated volumes, which differ from node to node. Package volumes has the rules for the pods that can.
+// checkVolumes checks the volumes and mounts of a bridge's pods and of a Connect cluster's build pod. Package volumes checks
+// the other pods, which can also have a different volume on each node (templatedVolumes).
 func checkVolumes(in input) []rule.Finding {
 	template := in.spec.Get("template")
 	if in.kind == apiv1.KindKafkaBridge {
-		own := []string{"strimzi-tmp", "kafka-bridge-configurations"}
-		return component.CheckVolumes(template.Get("pod"), own, template.Get("bridgeContainer"))
+		strimziVolumes := []string{"strimzi-tmp", "kafka-bridge-configurations"}
+		return component.CheckVolumes(template.Get("pod"), strimziVolumes, template.Get("bridgeContainer"))
 	}
 	if !in.spec.Has("build") {
 		return nil

@@ -29,7 +29,7 @@ func Read(path *field.Path, parent *apiextensionsv1.JSON) Spec {
 	return s
 }
 
-// Decode decodes as much of a JSON field as fits into T, and ignores errors, because the check against the CRD's schema reports
+// Decode decodes as much of a JSON field as fits into T. It ignores errors, because the check against the CRD's schema reports
 // malformed values. Field names are case-sensitive, as they are for the API server.
 func Decode[T any](j *apiextensionsv1.JSON) T {
 	var v T

@@ -51,17 +51,20 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	return found
 }
 
-// mergedLabels and mergedAnnotations name the template parts in which Strimzi merges the user's labels or annotations with its
-// own. In these parts, it rejects all keys with its prefix (Util.mergeLabelsOrAnnotations).
+// A template has one part for each kind of object that Strimzi creates, such as template.pod. In the parts that are listed here,
+// Strimzi merges the user's labels or annotations with its own. It then rejects every key that begins with strimzi.io/, even
+// strimzi.io/cluster (Util.mergeLabelsOrAnnotations).
 var (
-	mergedLabels = []string{
+	partsWithMergedLabels = []string{
 		"pod", "buildPod", "bootstrapService", "apiService", "externalBootstrapService", "perPodService", "clusterCaCert", "jmxSecret", "secret",
 	}
-	mergedAnnotations = append([]string{"podSet", "deployment", "persistentVolumeClaim", "externalBootstrapIngress", "perPodIngress"}, mergedLabels...)
+	partsWithMergedAnnotations = append([]string{"podSet", "deployment", "persistentVolumeClaim", "externalBootstrapIngress", "perPodIngress"},
+		partsWithMergedLabels...)
 )
 
-// maxPartName is longer than the name of any template part. Longer names are skipped, because each finding would repeat the name.
-const maxPartName = 40
+// maxPartNameLength is longer than the name of any template part. Longer names are skipped, because each finding would repeat
+// the name.
+const maxPartNameLength = 40
 
 func checkTemplate(s Spec) []rule.Finding {
 	if s.Template == nil || !bytes.Contains(s.Template.Raw, []byte(reservedPrefix)) {
@@ -69,38 +72,40 @@ func checkTemplate(s Spec) []rule.Finding {
 	}
 	var found []rule.Finding
 	for part, template := range Decode[map[string]map[string]any](s.Template) {
-		if len(part) > maxPartName {
+		if len(part) > maxPartNameLength {
 			continue
 		}
 		metadata, _ := template["metadata"].(map[string]any)
 		path := s.Path.Child("template", part, "metadata")
 		isReserved := isReservedLabel
-		if slices.Contains(mergedLabels, part) {
+		if slices.Contains(partsWithMergedLabels, part) {
 			isReserved = hasReservedPrefix
 		}
-		found = append(found, checkKeys(path, metadata, "labels", isReserved)...)
-		if slices.Contains(mergedAnnotations, part) {
-			found = append(found, checkKeys(path, metadata, "annotations", hasReservedPrefix)...)
+		found = append(found, warnAboutReservedKeys(path, metadata, "labels", isReserved)...)
+		if slices.Contains(partsWithMergedAnnotations, part) {
+			found = append(found, warnAboutReservedKeys(path, metadata, "annotations", hasReservedPrefix)...)
 		}
 	}
 	return found
 }
 
-// CheckMerged warns about the keys that begin with strimzi.io/ in the fields "labels" and "annotations" of parent. Use it where
-// Strimzi merges the user's keys with its own, because it rejects that prefix there.
+// CheckMerged warns about the keys that begin with strimzi.io/ in the fields "labels" and "annotations" of parent. Use it for
+// places such as listeners, where Strimzi merges the user's keys with its own and rejects that prefix.
 func CheckMerged(path *field.Path, parent map[string]any) []rule.Finding {
-	return append(checkKeys(path, parent, "labels", hasReservedPrefix), checkKeys(path, parent, "annotations", hasReservedPrefix)...)
+	return append(warnAboutReservedKeys(path, parent, "labels", hasReservedPrefix),
+		warnAboutReservedKeys(path, parent, "annotations", hasReservedPrefix)...)
 }
 
-func checkKeys(path *field.Path, parent map[string]any, name string, isReserved func(string) bool) []rule.Finding {
+// warnAboutReservedKeys warns about each reserved key in parent[mapName]. mapName is "labels" or "annotations".
+func warnAboutReservedKeys(path *field.Path, parent map[string]any, mapName string, isReserved func(string) bool) []rule.Finding {
 	var found []rule.Finding
-	keys, _ := parent[name].(map[string]any)
+	keys, _ := parent[mapName].(map[string]any)
 	for key := range keys {
 		if isReserved(key) {
-			at := path.Child(name).Key(key)
+			keyPath := path.Child(mapName).Key(key)
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Path: at, Element: at.String(), Value: "given",
-				Message: "Strimzi rejects " + name + " that begin with " + reservedPrefix + " here: remove it",
+				Rule: ruleLabelReserved, Path: keyPath, Element: keyPath.String(), Value: "given",
+				Message: "Strimzi rejects " + mapName + " that begin with " + reservedPrefix + " here: remove it",
 			})
 		}
 	}

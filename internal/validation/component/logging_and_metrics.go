@@ -21,8 +21,8 @@ var loggingMetricsIncomplete = rule.Rule[Spec]{
 	Check:        checkLoggingAndMetrics,
 }
 
-// source is the decoded form of a component's logging or metricsConfig, which share most of their fields.
-type source struct {
+// loggingOrMetrics is the decoded form of a component's logging or metricsConfig, which share most of their fields.
+type loggingOrMetrics struct {
 	Type      string `json:"type"`
 	ValueFrom struct {
 		ConfigMapKeyRef KeyReference `json:"configMapKeyRef"`
@@ -59,10 +59,10 @@ func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Findi
 // Strimzi has these checks in LoggingUtils, JmxPrometheusExporterModel and StrimziMetricsReporterModel.
 func checkLoggingAndMetrics(s Spec) []rule.Finding {
 	var found []rule.Finding
-	if logging := Decode[source](s.Logging); logging.Type == "external" {
+	if logging := Decode[loggingOrMetrics](s.Logging); logging.Type == "external" {
 		found = logging.ValueFrom.ConfigMapKeyRef.Check(s.Path.Child("logging", "valueFrom", "configMapKeyRef"), "ConfigMap", "the configuration of Log4j")
 	}
-	switch metrics := Decode[source](s.MetricsConfig); metrics.Type {
+	switch metrics := Decode[loggingOrMetrics](s.MetricsConfig); metrics.Type {
 	case "jmxPrometheusExporter":
 		path := s.Path.Child("metricsConfig", "valueFrom", "configMapKeyRef")
 		found = append(found, metrics.ValueFrom.ConfigMapKeyRef.Check(path, "ConfigMap", "the rules of the exporter")...)
@@ -72,18 +72,19 @@ func checkLoggingAndMetrics(s Spec) []rule.Finding {
 	return found
 }
 
-// sharedSyntaxErrors are the errors of Go's regular expression parser that are also errors in Java, which Strimzi uses. The two
-// parsers can disagree inside nested character classes, so the rules only warn about these errors.
+// sharedSyntaxErrors are the errors of Go's regular expression parser that are also errors in Java, which Strimzi uses. Even
+// these errors cause only a warning, because the two parsers can disagree inside nested character classes.
 var sharedSyntaxErrors = []syntax.ErrorCode{
 	syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrMissingRepeatArgument, syntax.ErrTrailingBackslash,
 }
 
-// maxParsed limits how many bytes of regular expressions are parsed, because one Unicode class takes kilobytes of memory.
-const maxParsed = 8 << 10
+// maxRegexpBytes limits how many bytes of regular expressions are parsed, because parsing a single Unicode class such as \pL
+// takes kilobytes of memory.
+const maxRegexpBytes = 8 << 10
 
 // ExpressionFault says why Java probably rejects a regular expression. The result is empty if no such error is found.
 func ExpressionFault(expression string) string {
-	if len(expression) > maxParsed {
+	if len(expression) > maxRegexpBytes {
 		return ""
 	}
 	_, err := syntax.Parse(expression, syntax.Perl)
@@ -101,9 +102,9 @@ func checkAllowList(path *field.Path, list []string) []rule.Finding {
 		}}
 	}
 	var found []rule.Finding
-	parsed := 0
+	parsedBytes := 0
 	for i, expression := range list {
-		if parsed += len(expression) + 1; parsed > maxParsed {
+		if parsedBytes += len(expression) + 1; parsedBytes > maxRegexpBytes {
 			break
 		}
 		if fault := ExpressionFault(expression); fault != "" {

@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// CheckVolumes checks the names of the volumes in a pod template, and the mounts in the templates of its containers. own has
-// the names of the volumes that Strimzi adds itself. It is for pods with plain volumes only; package volumes checks the pods
-// that can have a different volume on each node (templatedVolumes).
-func CheckVolumes(pod untyped.Value, own []string, containers ...untyped.Value) []rule.Finding {
+// CheckVolumes checks the names of the volumes in a pod template, and the mounts in the templates of its containers.
+// strimziVolumes are the names of the volumes that Strimzi adds itself. CheckVolumes is for pods with plain volumes only;
+// package volumes checks the pods that can have a different volume on each node (templatedVolumes).
+func CheckVolumes(pod untyped.Value, strimziVolumes []string, containers ...untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}
-	for _, name := range own {
+	for _, name := range strimziVolumes {
 		names[name] = true
 	}
 	for _, volume := range pod.Get("volumes").Items("") {
@@ -38,14 +38,14 @@ func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Findin
 	var found []rule.Finding
 	paths := map[string]bool{}
 	for _, mount := range container.Get("volumeMounts").Items("name") {
-		at := mount.Get("mountPath")
+		mountPath := mount.Get("mountPath")
 		switch {
-		case !strings.HasPrefix(at.Text(), "/mnt"):
-			found = append(found, at.Refuse("Strimzi rejects a mount outside of /mnt: use a path below it"))
-		case paths[at.Text()]:
-			found = append(found, at.Refuse("another mount of this container has this path: use another one"))
+		case !strings.HasPrefix(mountPath.Text(), "/mnt"):
+			found = append(found, mountPath.Refuse("Strimzi rejects a mount outside of /mnt: use a path below it"))
+		case paths[mountPath.Text()]:
+			found = append(found, mountPath.Refuse("another mount of this container has this path: use another one"))
 		}
-		paths[at.Text()] = true
+		paths[mountPath.Text()] = true
 		// This is only a warning, because Strimzi adds further volumes with some settings.
 		if name := mount.Get("name"); !volumes[name.Text()] {
 			found = append(found, name.Warn("the template of the pod has no volume with this name: add it, or correct the name"))

@@ -21,9 +21,9 @@ var resourcesAmount = rule.Rule[Container]{
 	Check:        checkResources,
 }
 
-// quantityForm matches the quantities that are worth parsing. It excludes very long numbers and large exponents, because
+// quantityPattern matches the quantities that are worth parsing. It excludes very long numbers and large exponents, because
 // resource.Quantity takes very long to parse and compare them.
-var quantityForm = regexp.MustCompile(`^[-+]?[0-9.]{1,40}(?:[A-Za-z]{0,2}|[eE][-+]?[0-9]{1,2})$`)
+var quantityPattern = regexp.MustCompile(`^[-+]?[0-9.]{1,40}(?:[A-Za-z]{0,2}|[eE][-+]?[0-9]{1,2})$`)
 
 // amount is a request or a limit as it is written: a string or a number.
 type amount struct{ json.RawMessage }
@@ -32,7 +32,7 @@ func (a amount) String() string { return strings.Trim(string(a.RawMessage), `" `
 
 // quantity parses the amount. It returns false for an invalid quantity, which the check against the CRD's schema reports.
 func (a amount) quantity() (resource.Quantity, bool) {
-	if !quantityForm.MatchString(a.String()) {
+	if !quantityPattern.MatchString(a.String()) {
 		return resource.Quantity{}, false
 	}
 	q, err := resource.ParseQuantity(a.String())
@@ -50,12 +50,12 @@ func (c Container) amounts() (requests, limits map[string]amount) {
 	if c.Resources == nil {
 		return nil, nil
 	}
-	var written struct {
+	var resources struct {
 		Requests map[string]amount `json:"requests"`
 		Limits   map[string]amount `json:"limits"`
 	}
-	_ = utiljson.Unmarshal(c.Resources.Raw, &written) // the check against the CRD's schema reports malformed values
-	return written.Requests, written.Limits
+	_ = utiljson.Unmarshal(c.Resources.Raw, &resources) // the check against the CRD's schema reports malformed values
+	return resources.Requests, resources.Limits
 }
 
 // Memory is a memory request or limit. Bytes is 0 if the amount is missing or invalid.
@@ -66,15 +66,15 @@ type Memory struct {
 
 // Memory returns the memory request and the memory limit of a container.
 func (c Container) Memory() (request, limit Memory) {
-	of := func(a amount) Memory {
+	toMemory := func(a amount) Memory {
 		q, _ := a.quantity()
 		return Memory{a.String(), max(0, q.AsApproximateFloat64())}
 	}
 	requests, limits := c.amounts()
-	return of(requests["memory"]), of(limits["memory"])
+	return toMemory(requests["memory"]), toMemory(limits["memory"])
 }
 
-func (c Container) checkAmounts(part string, amounts, limits map[string]amount) []rule.Finding {
+func (c Container) checkAmounts(section string, amounts, limits map[string]amount) []rule.Finding {
 	var found []rule.Finding
 	for name, a := range amounts {
 		q, ok := a.quantity()
@@ -82,7 +82,7 @@ func (c Container) checkAmounts(part string, amounts, limits map[string]amount) 
 			continue
 		}
 		f := rule.Finding{Severity: rule.Refuse, Value: a.String()}
-		switch limit, limited := limits[name].quantity(); {
+		switch limit, hasLimit := limits[name].quantity(); {
 		case q.Sign() < 0:
 			f.Message = "must not be negative: set a positive amount, or remove it"
 		case q.IsZero() && (name == "cpu" || name == "memory"):
@@ -90,12 +90,12 @@ func (c Container) checkAmounts(part string, amounts, limits map[string]amount) 
 			if c.ZeroWorks {
 				f.Severity = rule.Warn
 			}
-		case limited && q.Cmp(limit) > 0:
+		case hasLimit && q.Cmp(limit) > 0:
 			f.Message = fmt.Sprintf("must not be above the limit, which is %s: lower the request, or raise the limit", limits[name])
 		default:
 			continue
 		}
-		f.Path = c.Path.Child("resources", part).Key(name)
+		f.Path = c.Path.Child("resources", section).Key(name)
 		f.Element = f.Path.String()
 		found = append(found, f)
 	}

@@ -1,6 +1,6 @@
 // Package fields compares objects with Strimzi's CRDs. It finds unknown fields, such as misspelled ones, and values that the
-// API server would refuse with those CRDs. Sluice ships its own, more permissive CRDs for the same kinds, with which the API
-// server itself refuses neither of these faults.
+// API server would refuse with those CRDs. Sluice ships its own, more permissive CRDs for the same kinds. With Sluice's CRDs,
+// the API server accepts both kinds of fault, so only these checks report them.
 package fields
 
 import (
@@ -46,9 +46,10 @@ type Schema struct {
 	Maximum  *float64 `json:"maximum"`
 }
 
-// OfSluice reports whether the schema of a kind is that of Sluice's CRD.
+// OfSluice reports whether s, the schema of a whole resource, comes from Sluice's CRD instead of Strimzi's.
 func (s Schema) OfSluice() bool { return s.Properties["spec"].Open }
 
+// field returns the schema of a field of an object. For a list, it returns the schema of that field in the list's items.
 func (s Schema) field(name string) (Schema, bool) {
 	for s.Items != nil {
 		s = *s.Items
@@ -57,40 +58,41 @@ func (s Schema) field(name string) (Schema, bool) {
 	return f, ok
 }
 
-// place is the position of a nested object in a resource, with the fields that it can have (known) and that it has (given).
-type place struct {
-	parent *place
-	name   string
-	at     *field.Path
-	known  object
-	given  map[string]any
+// location is a nested object in a resource, such as spec.kafka. knownFields are the fields that the object can have, and
+// givenFields are the fields that the user has set.
+type location struct {
+	parent      *location
+	name        string
+	objectPath  *field.Path
+	knownFields fieldSet
+	givenFields map[string]any
 }
 
 // String returns the path without the indexes of lists.
-func (p *place) String() string {
+func (p *location) String() string {
 	if p.parent == nil {
 		return ""
 	}
 	return strings.TrimPrefix(p.parent.String()+"."+p.name, ".")
 }
 
-// unknown is a field that an object has, but that Strimzi's CRD does not define in this API version. place is the nested object
-// that contains the field.
-type unknown struct {
-	*place
+// unknownField is a field that an object has, but that Strimzi's CRD does not define in this API version. The embedded location
+// is the object that contains the field.
+type unknownField struct {
+	*location
 	name    string
 	path    *field.Path
 	version string
 }
 
-func (u unknown) String() string { return u.place.String() + "." + u.name }
+func (u unknownField) String() string { return u.location.String() + "." + u.name }
 
-var rules = []rule.Rule[[]unknown]{{
+var rules = []rule.Rule[[]unknownField]{{
 	Name:           "field-unknown",
 	Summary:        "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",
 	Reads:          rule.ReadsValue,
 	AlwaysEnforced: "a misspelled field counts as removed, and a topic without its `config` loses its retention settings",
-	Check: func(all []unknown) []rule.Finding {
+	Check: func(all []unknownField) []rule.Finding {
 		found := make([]rule.Finding, 0, len(all))
 		for _, u := range all {
 			severity, why := u.explain()
@@ -113,85 +115,88 @@ func Rules() []rule.Description {
 // Kinds returns the kinds whose fields are known.
 func Kinds() []string {
 	var kinds []string
-	for _, s := range specs {
+	for _, s := range specTypes {
 		kinds = append(kinds, s.kind)
 	}
 	return kinds
 }
 
-// maxFound is the number of faults after which the search stops. It limits the work for an object with very many faults.
-const maxFound = 200
+// maxFaults is the number of faults after which the search stops. It limits the work for an object with very many faults.
+const maxFaults = 200
 
 // Check returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
-// served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value. A field that served has is
-// accepted even if Sluice does not know it, because it comes from a newer version of Strimzi.
+//
+// served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value. If the installed CRD defines
+// a field that Sluice does not know, the field is accepted, because it comes from a newer version of Strimzi.
 func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
 	}
-	found := find(object, served)
+	found := findUnknownFields(object, served)
 	if old != nil && len(found) > 0 {
-		found = added(found, find(old, served))
+		found = newFaults(found, findUnknownFields(old, served))
 	}
 	return rule.Run(rules, found)
 }
 
-// added returns the faults in found that are not in before, the faults of the old object. Equal faults are counted, so a
-// further occurrence of an existing fault is new.
-func added[T fmt.Stringer](found, before []T) []T {
-	if len(before) == maxFound {
-		return nil // the old object may have more faults, which would look new
+// newFaults returns the faults in found that the old object did not have. Equal faults are counted: if the old object has a
+// fault once and found has it twice, one of the two is new.
+func newFaults[T fmt.Stringer](found, oldFaults []T) []T {
+	if len(oldFaults) == maxFaults {
+		return nil // the search of the old object stopped early, so the faults that it missed would look new
 	}
-	known := map[string]int{}
-	for _, f := range before {
-		known[f.String()]++
+	oldCounts := map[string]int{}
+	for _, f := range oldFaults {
+		oldCounts[f.String()]++
 	}
 	return slices.DeleteFunc(found, func(f T) bool {
-		known[f.String()]--
-		return known[f.String()] >= 0
+		oldCounts[f.String()]--
+		return oldCounts[f.String()] >= 0
 	})
 }
 
-func find(o *unstructured.Unstructured, served Schema) []unknown {
-	f := finder{version: schemaVersion(o.GroupVersionKind().Version)}
+func findUnknownFields(o *unstructured.Unstructured, served Schema) []unknownField {
+	f := unknownFieldFinder{version: schemaVersion(o.GroupVersionKind().Version)}
 	if served.OfSluice() {
-		f.shared = load().shared[o.GetKind()]
+		f.sharedTypeFields = loadTable().sharedTypeFields[o.GetKind()]
 	}
-	f.value(nil, o.Object, &place{known: load().kinds[o.GetKind()]}, served)
+	f.searchValue(nil, o.Object, &location{knownFields: loadTable().fieldsByKind[o.GetKind()]}, served)
 	return f.found
 }
 
-type finder struct {
+type unknownFieldFinder struct {
 	version string
-	// shared has the paths of fields that Sluice's CRD lists only because other kinds share the Go type. They count as unknown.
-	shared map[string]bool
-	found  []unknown
+	// sharedTypeFields has the paths of fields that this kind does not really have. Sluice's CRD lists them only because it is
+	// generated from Go types that several kinds share. They count as unknown.
+	sharedTypeFields map[string]bool
+	found            []unknownField
 }
 
-// value looks for unknown fields in a value, or in each item if the value is a list. Nested lists are skipped, because no CRD has any.
-func (f *finder) value(path *field.Path, value any, in *place, served Schema) {
+// searchValue looks for unknown fields in a value, or in each item if the value is a list. Nested lists are skipped, because no
+// CRD has any.
+func (f *unknownFieldFinder) searchValue(path *field.Path, value any, owner *location, served Schema) {
 	if list, ok := value.([]any); ok {
 		for i, item := range list {
 			if _, ok := item.([]any); !ok {
-				f.value(path.Index(i), item, in, served)
+				f.searchValue(path.Index(i), item, owner, served)
 			}
 		}
 		return
 	}
 	given, _ := value.(map[string]any)
-	here := &place{parent: in.parent, name: in.name, at: path, known: in.known, given: given}
+	here := &location{parent: owner.parent, name: owner.name, objectPath: path, knownFields: owner.knownFields, givenFields: given}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		known, ok := in.known[name]
-		inSchema, isServed := served.field(name)
+		prop, ok := owner.knownFields[name]
+		servedField, isInstalled := served.field(name)
 		switch {
-		case len(f.found) == maxFound:
+		case len(f.found) == maxFaults:
 			return
-		case ok && known.in(f.version):
-			if known.value != nil {
-				f.value(path.Child(name), given[name], &place{parent: here, name: name, known: known.value}, inSchema)
+		case ok && prop.existsIn(f.version):
+			if prop.nestedFields != nil {
+				f.searchValue(path.Child(name), given[name], &location{parent: here, name: name, knownFields: prop.nestedFields}, servedField)
 			}
-		case !isServed || f.shared[here.String()+"."+name]:
-			f.found = append(f.found, unknown{place: here, name: name, path: Child(path, name), version: f.version})
+		case !isInstalled || f.sharedTypeFields[here.String()+"."+name]:
+			f.found = append(f.found, unknownField{location: here, name: name, path: Child(path, name), version: f.version})
 		}
 	}
 }

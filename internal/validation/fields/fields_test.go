@@ -46,7 +46,7 @@ func said(found []rule.Finding) []string {
 	return all
 }
 
-func TestEveryMisspeltFieldIsRefused(t *testing.T) {
+func TestMisspellingAnyFieldOfStrimzisCRDsIsRefused(t *testing.T) {
 	t.Parallel()
 	all, err := cases.MisspeltFields("strimzi.txt")
 	if err != nil {
@@ -205,9 +205,9 @@ func TestUpdateReportsOnlyNewUnknownFields(t *testing.T) {
 		"another field":                      {`{kind: KafkaTopic, spec: {partition: 1}}`, `{kind: KafkaTopic, spec: {partition: 1, replica: 1}}`, 1},
 		"a list in another order":            {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{port: b}, {prot: a}]}}}`, 0},
 		"one more in a list":                 {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {prot: b}]}}}`, 1},
-		"one of very many is removed":        {many(maxFound + 1), many(maxFound), 0},
+		"one of very many is removed":        {many(maxFaults + 1), many(maxFaults), 0},
 		"an object that is being deleted":    {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}, spec: {partition: 1}}`, 0},
-		"very many fields in a new resource": {"", many(10 * maxFound), maxFound},
+		"very many fields in a new resource": {"", many(10 * maxFaults), maxFaults},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -232,7 +232,7 @@ func TestHugeAndDeeplyNestedObjectsAreCheckedInBoundedTime(t *testing.T) {
 		found int
 	}{
 		"a long name":        {`{"` + strings.Repeat("a", size) + `":1}`, 1},
-		"many unknown names": {`{` + many.String() + `"x":1}`, maxFound},
+		"many unknown names": {`{` + many.String() + `"x":1}`, maxFaults},
 		// Each unknown name would get a path with the indexes of all enclosing lists.
 		"unknown names in lists of lists": {strings.Repeat("[", depth) + `{"x":1,"y":1}` + strings.Repeat("]", depth), 0},
 	} {
@@ -256,7 +256,7 @@ func TestHugeAndDeeplyNestedObjectsAreCheckedInBoundedTime(t *testing.T) {
 	}
 }
 
-func TestFieldsOfANewerStrimziAreAccepted(t *testing.T) {
+func TestFieldUnknownToSluiceIsAcceptedIfTheInstalledCRDDefinesIt(t *testing.T) {
 	t.Parallel()
 	served := Schema{Properties: map[string]Schema{"spec": {Properties: map[string]Schema{"kafka": {Properties: map[string]Schema{
 		"listeners": {Items: &Schema{Properties: map[string]Schema{"names": {}}}},
@@ -276,8 +276,8 @@ func TestBuiltInCRDSchemaKnowsEveryFieldOfTheGoAPITypes(t *testing.T) {
 		"OtherPodTemplate.templatedVolumes": true,
 		"TemplatedVolume.emptyDir":          true, "TemplatedVolume.csi": true, "TemplatedVolume.image": true,
 	}
-	var walk func(of reflect.Type, known object)
-	walk = func(of reflect.Type, known object) {
+	var walk func(of reflect.Type, known fieldSet)
+	walk = func(of reflect.Type, known fieldSet) {
 		for i := range of.NumField() {
 			name, _, _ := strings.Cut(of.Field(i).Tag.Get("json"), ",")
 			value := of.Field(i).Type
@@ -293,13 +293,13 @@ func TestBuiltInCRDSchemaKnowsEveryFieldOfTheGoAPITypes(t *testing.T) {
 			}
 			f, ok := known[name]
 			exists[of.Name()+"."+name] = exists[of.Name()+"."+name] || ok
-			if f.value != nil && value.Kind() == reflect.Struct && value.PkgPath() == ownTypes {
-				walk(value, f.value)
+			if f.nestedFields != nil && value.Kind() == reflect.Struct && value.PkgPath() == apiPackagePath {
+				walk(value, f.nestedFields)
 			}
 		}
 	}
-	for _, s := range specs {
-		walk(s.spec, load().kinds[s.kind]["spec"].value)
+	for _, s := range specTypes {
+		walk(s.spec, loadTable().fieldsByKind[s.kind]["spec"].nestedFields)
 	}
 	for name, ok := range exists {
 		if !ok {
@@ -327,7 +327,7 @@ func FuzzConforms(f *testing.F) {
 			o := &unstructured.Unstructured{Object: maps.Clone(content)}
 			o.SetAPIVersion("kafka.strimzi.io/v1")
 			o.SetKind("KafkaTopic")
-			return len(find(o, Schema{})) + len(violations(o, Schema{}, false))
+			return len(findUnknownFields(o, Schema{})) + len(findViolations(o, Schema{}, false))
 		}
 		if known && find() > 0 {
 			t.Errorf("a fault was not found")

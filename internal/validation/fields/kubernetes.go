@@ -9,6 +9,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// Strimzi's CRDs copy some Kubernetes types, such as EnvVar, but leave out some of their fields. The omitted fields work in
+// clusters that Sluice runs, so they must not be reported as unknown. This file finds them by reflection on the Go types.
+
 // certificateAuthority has the fields of spec.clusterCa that Strimzi 1.2 does not have yet
 // (https://github.com/strimzi/strimzi-kafka-operator/pull/13017).
 type certificateAuthority struct {
@@ -16,9 +19,9 @@ type certificateAuthority struct {
 	CertManager any    `json:"certManager"`
 }
 
-// raw has the real Go types of the fields that package api/v1 stores as raw JSON. The key is the name of the struct and the
-// JSON name of the field.
-var raw = map[string]reflect.Type{
+// rawFieldTypes has the real Go types of the fields that package api/v1 stores as raw JSON. The key is the name of the struct
+// and the JSON name of the field.
+var rawFieldTypes = map[string]reflect.Type{
 	"KafkaSpec.clusterCa":                   reflect.TypeFor[certificateAuthority](),
 	"PodTemplate.imagePullSecrets":          reflect.TypeFor[corev1.LocalObjectReference](),
 	"PodTemplate.securityContext":           reflect.TypeFor[corev1.PodSecurityContext](),
@@ -34,27 +37,28 @@ var raw = map[string]reflect.Type{
 	"ContainerTemplate.securityContext":     reflect.TypeFor[corev1.SecurityContext](),
 }
 
-var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
+// apiPackagePath is the import path of package api/v1.
+var apiPackagePath = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// addKubernetes adds to o, the known fields of an object, the fields of the Go type t that Kubernetes or cert-manager has and
-// Strimzi's CRD lacks, such as valueFrom.fieldRef of an environment variable. These fields work in clusters that Sluice runs,
-// so they must not be reported as unknown.
-func (o object) addKubernetes(t reflect.Type) {
+// addKubernetesFields adds the omitted fields to o, which has the known fields of an object whose Go type is t. An example is
+// valueFrom.fieldRef of an environment variable. It descends into nested objects, and never adds a field that package api/v1
+// declares itself.
+func (o fieldSet) addKubernetesFields(t reflect.Type) {
 	for i := range t.NumField() {
 		f := t.Field(i)
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		value := item(f.Type)
-		if known, ok := raw[t.Name()+"."+name]; ok {
-			value = known
+		valueType := elementType(f.Type)
+		if known, ok := rawFieldTypes[t.Name()+"."+name]; ok {
+			valueType = known
 		}
 		known, ok := o[name]
 		switch {
 		case name == "" && f.Anonymous:
-			o.addKubernetes(value)
-		case !ok && t.PkgPath() != ownTypes:
+			o.addKubernetesFields(valueType)
+		case !ok && t.PkgPath() != apiPackagePath:
 			o[name] = property{}
-		case known.value != nil && value.Kind() == reflect.Struct:
-			known.value.addKubernetes(value)
+		case known.nestedFields != nil && valueType.Kind() == reflect.Struct:
+			known.nestedFields.addKubernetesFields(valueType)
 		}
 	}
 }

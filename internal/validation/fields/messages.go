@@ -8,6 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file builds the messages about values that Strimzi's CRDs do not allow. A shape is the schema of one value in those
+// CRDs, and a position is a shape together with the value's path.
+
 // typeNames are the names of the types as messages show them.
 var typeNames = map[string]string{
 	typeAny: "empty", typeArray: "a list", typeBoolean: "a boolean", typeInteger: "a number", typeNumber: "a number",
@@ -16,63 +19,63 @@ var typeNames = map[string]string{
 
 // WrongType returns the message for a value that does not have the wanted OpenAPI type.
 func WrongType(want string, value any) string {
-	is := typeOf(value)
-	must, fix := typeNames[want], ""
+	actualType := typeOf(value)
+	wantedName, fix := typeNames[want], ""
 	switch want {
 	case typeObject:
 		fix = "indent its fields under it, or leave it out"
 	case typeArray:
 		fix = "write each item on its own line, after a dash"
 	case typeBoolean:
-		return "must be true or false without quotes, and is " + typeNames[is]
+		return "must be true or false without quotes, and is " + typeNames[actualType]
 	case typeInteger:
-		must, fix = "a whole number", asNumber(value, func(s string) error { _, err := strconv.ParseInt(s, 10, 64); return err })
+		wantedName, fix = "a whole number", adviceForNumber(value, func(s string) error { _, err := strconv.ParseInt(s, 10, 64); return err })
 	case typeNumber:
-		fix = asNumber(value, func(s string) error { _, err := strconv.ParseFloat(s, 64); return err })
+		fix = adviceForNumber(value, func(s string) error { _, err := strconv.ParseFloat(s, 64); return err })
 	case typeIntOrString:
-		must, fix = "a string or a whole number", asText(is)
+		wantedName, fix = "a string or a whole number", adviceForString(actualType)
 	default:
-		fix = asText(is)
+		fix = adviceForString(actualType)
 	}
-	return fmt.Sprintf("must be %s, and is %s: %s", must, typeNames[is], fix)
+	return fmt.Sprintf("must be %s, and is %s: %s", wantedName, typeNames[actualType], fix)
 }
 
-func asNumber(value any, parse func(string) error) string {
+func adviceForNumber(value any, parse func(string) error) string {
 	if s, ok := value.(string); ok && parse(strings.TrimSpace(s)) == nil {
 		return "remove the quotes"
 	}
 	return "write digits only"
 }
 
-func asText(is string) string {
-	if is == typeBoolean || is == typeInteger || is == typeNumber {
+func adviceForString(actualType string) string {
+	if actualType == typeBoolean || actualType == typeInteger || actualType == typeNumber {
 		return "put it in quotes"
 	}
 	return "write a single value"
 }
 
-// hint describes the value that a missing field should have. The result continues the words "add this field", as in ", with the
-// value true or false".
-func (s *shape) hint() string {
+// describeExpectedValue describes the value that a missing field should have. The result is appended to the words "add this
+// field", as in ", with the value true or false".
+func (s *shape) describeExpectedValue() string {
 	switch {
 	case s.enum != nil:
 		return ", with the value " + words.OneOf(s.enum)
-	case s.is == typeBoolean:
+	case s.typeName == typeBoolean:
 		return ", with the value true or false"
 	case s.minItems > 0:
 		return ", with at least one item"
-	case s.is == typeObject && s.required == nil:
+	case s.typeName == typeObject && s.required == nil:
 		return ", even if it is only {}"
-	case s.is == typeObject:
+	case s.typeName == typeObject:
 		return ", with " + words.Named("the field", s.required, words.All)
 	}
-	return ", with " + typeNames[s.is]
+	return ", with " + typeNames[s.typeName]
 }
 
-// notListed returns the message for a text that is not among the allowed values of an enum. by names the source of that list,
-// such as "the cluster's CRD".
-func notListed(text string, allowed []string, by string) string {
-	all := fmt.Sprintf("%s allows only %s", by, words.OneOf(allowed))
+// describeEnumMismatch returns the message for a text that is not among the allowed values of an enum. source says where that
+// list comes from, such as "the cluster's CRD".
+func describeEnumMismatch(text string, allowed []string, source string) string {
+	all := fmt.Sprintf("%s allows only %s", source, words.OneOf(allowed))
 	if near, ok := words.Nearest(text, allowed); ok && len(allowed) > 1 {
 		return fmt.Sprintf("%s: did you mean %q?", all, near)
 	}
@@ -86,8 +89,8 @@ const (
 	formNetwork = "a rate such as 10000KiB/s or 100MB/s"
 )
 
-// forms has, for each field whose CRD requires a regular expression, a description of the allowed values in words. The key is
-// the end of the field's path.
+// forms has a readable description of each regular expression that the CRDs require a field to match. The key is the end of the
+// field's path.
 var forms = map[string]string{
 	"limits": formAmount, "requests": formAmount,
 	"sizeLimit": formSize, "tmpDirSizeLimit": formSize, "disk": formSize,
@@ -100,17 +103,17 @@ var forms = map[string]string{
 	"plugins.name":   "at least 2 lowercase letters, digits, '-' and '_', and begin and end with a letter or digit",
 }
 
-// wrongForm returns the message for a string that does not match the regular expression in its field's schema.
-func (p position) wrongForm() string {
-	for end, form := range forms {
-		if strings.HasSuffix(p.place, "."+end) {
+// describePatternMismatch returns the message for a string that does not match the regular expression in its field's schema.
+func (p position) describePatternMismatch() string {
+	for pathSuffix, form := range forms {
+		if strings.HasSuffix(p.plainPath, "."+pathSuffix) {
 			return "must be " + form
 		}
 	}
 	return "must match " + p.pattern.String()
 }
 
-func (s *shape) outOfRange() string {
+func (s *shape) describeAllowedRange() string {
 	switch {
 	case s.maximum == nil:
 		return fmt.Sprintf("must be %v or more", *s.minimum)

@@ -9,81 +9,86 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It is the fast
-// path that runs for every admission request, so it reads the object only once, and allocates only for the few small objects
-// that have CEL rules. It returns false if in doubt, for example for a name with an escape such as "\u0061". Check and
-// Violations then find out what, if anything, is wrong.
+// Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It returns false
+// if in doubt, for example for a name with an escape such as "\u0061". Check and Violations then find out what, if anything, is
+// wrong.
+//
+// Conforms is the fast path that runs for every admission request. It reads the object only once, and allocates only for the
+// few small objects that have CEL rules.
 func Conforms(kind, version string, object []byte) bool {
-	root := load().shapes[resource{kind, schemaVersion(version)}]
+	root := loadTable().shapes[kindVersion{kind, schemaVersion(version)}]
 	s := scanner{json: object}
-	return root == nil || s.value(root)
+	return root == nil || s.scanValue(root)
 }
 
-// scanner reads JSON that is known to be valid. It skips colons and commas, because the other tokens determine the structure.
+// scanner compares JSON with a shape, which is the schema of one value in Strimzi's CRD. The JSON must be syntactically valid.
+// The scanner skips colons and commas, because the other tokens determine the structure.
 type scanner struct {
-	json []byte
-	at   int
+	json   []byte
+	offset int
 }
 
-// value reads a value, and reports whether it matches the wanted shape, which is what the CRD requires of the value. After a
-// mismatch, the scanner's position is undefined.
-func (s *scanner) value(want *shape) bool {
-	first, begin := s.next(), s.at
+// scanValue reads a value, and reports whether it matches the wanted shape. After a mismatch, the scanner's offset is
+// undefined.
+func (s *scanner) scanValue(want *shape) bool {
+	first, begin := s.peek(), s.offset
 	switch {
-	case first == '{' && (want.fields != nil || want.is == typeObject && want.of != nil):
-		return s.object(want) && (want.rules == nil || followsRules(want, s.json[begin:s.at]))
-	case first == '[' && want.is == typeArray:
-		return s.list(want)
+	case first == '{' && (want.fields != nil || want.typeName == typeObject && want.element != nil):
+		return s.scanObject(want) && (want.celRuleKeys == nil || satisfiesCELRules(want, s.json[begin:s.offset]))
+	case first == '[' && want.typeName == typeArray:
+		return s.scanList(want)
 	}
-	s.skip()
-	return want.allows(s.json[begin:s.at])
+	s.skipValue()
+	return want.allows(s.json[begin:s.offset])
 }
 
-func (s *scanner) object(want *shape) bool {
-	// given has one bit for each field that the object has and that is required or part of a oneOf.
-	var given uint64
-	for s.at++; s.next() == '"'; {
-		name, f := s.text(), member{shape: want.of}
-		if want.of == nil {
+func (s *scanner) scanObject(want *shape) bool {
+	// Each field that is required or part of a oneOf has its own bit. seenBits collects the bits of the fields that are set.
+	var seenBits uint64
+	for s.offset++; s.peek() == '"'; {
+		name, f := s.readString(), member{shape: want.element}
+		if want.element == nil {
 			f = want.fields[string(name)]
 		}
 		switch {
 		case f.shape == nil:
 			return false
-		case s.next() == 'n': // the API server drops a null
-			s.skip()
-			given &^= f.bit
-		case s.value(f.shape):
-			given |= f.bit
+		case s.peek() == 'n': // the API server drops a null
+			s.skipValue()
+			seenBits &^= f.bit
+		case s.scanValue(f.shape):
+			seenBits |= f.bit
 		default:
 			return false
 		}
 	}
-	return s.end('}') && given&want.requiredBits == want.requiredBits && (want.oneOf == nil || bits.OnesCount64(given&want.oneOfBits) == 1)
+	// The object must have all required fields, and exactly one field of a oneOf.
+	return s.consume('}') && seenBits&want.requiredBits == want.requiredBits &&
+		(want.oneOf == nil || bits.OnesCount64(seenBits&want.oneOfBits) == 1)
 }
 
-func (s *scanner) list(want *shape) bool {
+func (s *scanner) scanList(want *shape) bool {
 	items := 0
-	for s.at++; s.next() != ']' && s.next() != 0; items++ {
-		if !s.value(want.of) {
+	for s.offset++; s.peek() != ']' && s.peek() != 0; items++ {
+		if !s.scanValue(want.element) {
 			return false
 		}
 	}
-	return s.end(']') && items >= want.minItems
+	return s.consume(']') && items >= want.minItems
 }
 
-// end reads the last token of an object or a list.
-func (s *scanner) end(token byte) bool {
-	if s.next() != token {
+// consume advances past the next token if it is the given closing bracket, and reports whether it was.
+func (s *scanner) consume(token byte) bool {
+	if s.peek() != token {
 		return false
 	}
-	s.at++
+	s.offset++
 	return true
 }
 
-func followsRules(want *shape, object []byte) bool {
+func satisfiesCELRules(want *shape, object []byte) bool {
 	var given map[string]any
-	return utiljson.Unmarshal(object, &given) == nil && len(want.brokenRules(given)) == 0
+	return utiljson.Unmarshal(object, &given) == nil && len(want.celViolations(given)) == 0
 }
 
 // allows reports whether a raw JSON value matches the shape, without looking inside the value. It is for scalars, and for
@@ -92,14 +97,14 @@ func (s *shape) allows(value []byte) bool {
 	switch {
 	case len(value) == 0:
 		return false
-	case s.is == typeAny:
+	case s.typeName == typeAny:
 		return s.fields == nil
 	}
 	switch value[0] {
 	case '{':
-		return s.is == typeObject
+		return s.typeName == typeObject
 	case 't', 'f':
-		return s.is == typeBoolean
+		return s.typeName == typeBoolean
 	case '"':
 		return s.allowsText(bytes.TrimSuffix(value[1:], []byte(`"`)))
 	case '[', 'n':
@@ -110,7 +115,7 @@ func (s *shape) allows(value []byte) bool {
 
 func (s *shape) allowsText(text []byte) bool {
 	switch {
-	case s.is != typeString && s.is != typeIntOrString:
+	case s.typeName != typeString && s.typeName != typeIntOrString:
 		return false
 	case s.pattern != nil:
 		return bytes.IndexByte(text, '\\') < 0 && s.pattern.Match(text)
@@ -124,30 +129,30 @@ func (s *shape) allowsText(text []byte) bool {
 }
 
 func (s *shape) allowsNumber(text []byte) bool {
-	if s.is == typeNumber {
+	if s.typeName == typeNumber {
 		n, err := strconv.ParseFloat(string(text), 64)
 		return err == nil && s.inRange(n)
 	}
 	n, err := strconv.ParseInt(string(text), 10, 64)
-	return err == nil && (s.is == typeInteger || s.is == typeIntOrString) && s.inRange(float64(n))
+	return err == nil && (s.typeName == typeInteger || s.typeName == typeIntOrString) && s.inRange(float64(n))
 }
 
-// skip advances past the next value.
-func (s *scanner) skip() {
+// skipValue advances past the next value.
+func (s *scanner) skipValue() {
 	for depth := 0; ; {
-		switch s.next() {
+		switch s.peek() {
 		case 0:
 			return
 		case '"':
-			s.text()
+			s.readString()
 		case '{', '[':
-			s.at++
+			s.offset++
 			depth++
 		case '}', ']':
-			s.at++
+			s.offset++
 			depth--
 		default: // a number, true, false or null
-			for s.at++; s.at < len(s.json) && strings.IndexByte(" \t\r\n,:}]", s.json[s.at]) < 0; s.at++ {
+			for s.offset++; s.offset < len(s.json) && strings.IndexByte(" \t\r\n,:}]", s.json[s.offset]) < 0; s.offset++ {
 			}
 		}
 		if depth <= 0 {
@@ -156,30 +161,30 @@ func (s *scanner) skip() {
 	}
 }
 
-// next returns the first byte of the next token, or 0 at the end.
-func (s *scanner) next() byte {
-	for i := s.at; i < len(s.json); i++ {
+// peek returns the first byte of the next token, or 0 at the end.
+func (s *scanner) peek() byte {
+	for i := s.offset; i < len(s.json); i++ {
 		if c := s.json[i]; c > ' ' && c != ',' && c != ':' {
-			s.at = i
+			s.offset = i
 			return c
 		}
 	}
-	s.at = len(s.json)
+	s.offset = len(s.json)
 	return 0
 }
 
-// text reads a string and returns it as it is written.
-func (s *scanner) text() []byte {
-	begin := s.at + 1
+// readString reads a string, and returns it without its quotes. Escapes are not decoded.
+func (s *scanner) readString() []byte {
+	begin := s.offset + 1
 	for i := begin; i < len(s.json); i++ {
 		switch s.json[i] {
 		case '\\':
 			i++
 		case '"':
-			s.at = i + 1
+			s.offset = i + 1
 			return s.json[begin:i]
 		}
 	}
-	s.at = len(s.json)
+	s.offset = len(s.json)
 	return nil
 }

@@ -20,22 +20,22 @@ const (
 	typeString      = "string"
 )
 
-// shape is what a CRD requires of a value, in one version of the API.
+// shape is the schema of one value: what Strimzi's CRD requires of the value in one version of the API.
 type shape struct {
-	// is holds the OpenAPI type of the value, which is one of the constants above.
-	is string
+	// typeName holds the OpenAPI type of the value, which is one of the constants above.
+	typeName string
 	// fields has the known fields of an object, by name. It is nil if the value can have arbitrary fields.
 	fields map[string]member
-	// of is the shape of the items of a list, or of the values of a map.
-	of *shape
+	// element is the shape of the items of a list, or of the values of a map.
+	element *shape
 
 	// An object must have all fields in required, and exactly one of the fields in oneOf. requiredBits and oneOfBits are the
 	// same two sets as bit masks; see member.bit.
 	required, oneOf         []string
 	requiredBits, oneOfBits uint64
-	// rules identifies the CEL rules that the CRD has for the value. Each entry is a key of the map celRules, which implements
-	// them.
-	rules []string
+	// celRuleKeys identifies the CEL rules that the CRD has for the value. Each entry is a key of the map celRules, which
+	// implements them.
+	celRuleKeys []string
 
 	enum             []string
 	pattern          *regexp.Regexp
@@ -46,14 +46,15 @@ type shape struct {
 // member is a field of an object.
 type member struct {
 	*shape
-	// bit stands for the field in requiredBits and oneOfBits.
+	// bit stands for the field in the masks requiredBits and oneOfBits of the enclosing shape. It is 0 if the field is in
+	// neither set.
 	bit uint64
 }
 
-// item returns the shape of a list's items. For any other shape, it returns the shape itself.
-func (s *shape) item() *shape {
-	for s.is == typeArray {
-		s = s.of
+// itemShape returns the shape of a list's items. For any other shape, it returns the shape itself.
+func (s *shape) itemShape() *shape {
+	for s.typeName == typeArray {
+		s = s.element
 	}
 	return s
 }
@@ -64,16 +65,16 @@ func (s *shape) inRange(n float64) bool {
 
 // hasType reports whether a value has the type of the shape.
 func (s *shape) hasType(value any) bool {
-	is := typeOf(value)
-	switch s.is {
+	actualType := typeOf(value)
+	switch s.typeName {
 	case typeAny:
 		return true
 	case typeNumber:
-		return is == typeNumber || is == typeInteger
+		return actualType == typeNumber || actualType == typeInteger
 	case typeIntOrString:
-		return is == typeString || is == typeInteger
+		return actualType == typeString || actualType == typeInteger
 	}
-	return is == s.is
+	return actualType == s.typeName
 }
 
 // typeOf returns the type of a decoded value, or typeAny for a null.
@@ -98,27 +99,30 @@ func typeOf(value any) string {
 	return typeAny
 }
 
-// shapes has the shapes that strimzi.txt defines, by name. That file is a table that is generated from Strimzi's CRDs.
-type shapes map[string]*shape
+// shapesByName has the shapes that strimzi.txt defines, by name. That file is a table that is generated from Strimzi's CRDs.
+type shapesByName map[string]*shape
 
 // readShapes parses the lines of strimzi.txt. Each line has a shape's name and type, followed by constraints (key=value) and
-// fields (name:shape). A line refers only to shapes on earlier lines.
-func readShapes(lines string) shapes {
-	all := shapes{"any": {}}
-	for _, is := range []string{typeBoolean, typeInteger, typeIntOrString, typeNumber, typeObject, typeString} {
-		all[is] = &shape{is: is}
+// fields (name:shape). A line refers only to shapes on earlier lines. For example:
+//
+//	port integer minimum=9092
+//	listeners object port!:port tls!:boolean
+func readShapes(lines string) shapesByName {
+	all := shapesByName{"any": {}}
+	for _, typeName := range []string{typeBoolean, typeInteger, typeIntOrString, typeNumber, typeObject, typeString} {
+		all[typeName] = &shape{typeName: typeName}
 	}
 	for line := range strings.Lines(lines) {
 		parts := strings.Fields(line)
-		s := &shape{is: parts[1]}
+		s := &shape{typeName: parts[1]}
 		for _, part := range parts[2:] {
-			at := strings.IndexAny(part, "=:")
-			if key, value := part[:at], part[at+1:]; part[at] == ':' {
-				s.addField(key, all.named(value))
+			separator := strings.IndexAny(part, "=:")
+			if key, value := part[:separator], part[separator+1:]; part[separator] == ':' {
+				s.addField(key, all.lookUp(value))
 			} else if key == "of" {
-				s.of = all.named(value)
+				s.element = all.lookUp(value)
 			} else {
-				s.addLimit(key, value)
+				s.addConstraint(key, value)
 			}
 		}
 		all[parts[0]] = s
@@ -126,25 +130,27 @@ func readShapes(lines string) shapes {
 	return all
 }
 
-func (all shapes) named(name string) *shape {
+// lookUp returns the shape with the given name. A name such as "[]port" stands for a list, whose shape is created on first use.
+func (all shapesByName) lookUp(name string) *shape {
 	if item, ok := strings.CutPrefix(name, "[]"); ok && all[name] == nil {
-		all[name] = &shape{is: typeArray, of: all.named(item)}
+		all[name] = &shape{typeName: typeArray, element: all.lookUp(item)}
 	}
 	return all[name]
 }
 
 // addField adds a field to the shape of an object. A name that ends with "!" marks a required field. addField must be called
-// after addLimit, because it needs s.oneOf to assign the field's bit.
+// after addConstraint, because it needs s.oneOf to assign the field's bit.
 func (s *shape) addField(name string, value *shape) {
 	name, required := strings.CutSuffix(name, "!")
-	f, next := member{shape: value}, (s.requiredBits|s.oneOfBits)+1
+	// Bits are assigned from the lowest upward, so the used bits plus 1 give the next free bit: 0b011 + 1 = 0b100.
+	f, nextBit := member{shape: value}, (s.requiredBits|s.oneOfBits)+1
 	if required {
-		f.bit, s.required = next, append(s.required, name)
-		s.requiredBits |= next
+		f.bit, s.required = nextBit, append(s.required, name)
+		s.requiredBits |= nextBit
 	}
 	if slices.Contains(s.oneOf, name) {
-		f.bit = next
-		s.oneOfBits |= next
+		f.bit = nextBit
+		s.oneOfBits |= nextBit
 	}
 	if s.fields == nil {
 		s.fields = map[string]member{}
@@ -152,7 +158,7 @@ func (s *shape) addField(name string, value *shape) {
 	s.fields[name] = f
 }
 
-func (s *shape) addLimit(key, value string) {
+func (s *shape) addConstraint(key, value string) {
 	number, _ := strconv.ParseFloat(value, 64) // number is used only for the keys whose value is numeric
 	switch key {
 	case "enum":
@@ -168,6 +174,6 @@ func (s *shape) addLimit(key, value string) {
 	case "minItems":
 		s.minItems = int(number)
 	case "rule":
-		s.rules = append(s.rules, value)
+		s.celRuleKeys = append(s.celRuleKeys, value)
 	}
 }

@@ -8,28 +8,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// A violation of Strimzi's CRDs is normally only a warning for a resource that uses Sluice's more permissive CRDs. This file
+// has the exceptions: violations that are still refused, and values that need no warning. In all functions, plainPath is the
+// path of a field without list indexes.
+
 // neededBySluice are the fields that Strimzi's CRD requires and that Sluice also needs, because it cannot create a pod without
 // them.
 var neededBySluice = []string{"spec.storage", "spec.storage.type", "spec.storage.volumes.type"}
 
-// doesNotWork reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. place is the path of the
-// field, without list indexes. For all other violations, Sluice has a default, ignores the field, or has a separate rule.
-func doesNotWork(place string, f rule.Finding) bool {
-	return f.Rule == ruleRequired && slices.Contains(neededBySluice, place)
+// breaksSluiceCluster reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. For all other
+// violations, Sluice has a default, ignores the field, or has a separate rule.
+func breaksSluiceCluster(plainPath string, f rule.Finding) bool {
+	return f.Rule == ruleRequired && slices.Contains(neededBySluice, plainPath)
 }
 
-// isOwnValue reports whether Sluice supports a value that Strimzi does not.
-func isOwnValue(place string, f rule.Finding) bool {
+// isSluiceOnlyValue reports whether Sluice supports a value that Strimzi does not.
+func isSluiceOnlyValue(plainPath string, f rule.Finding) bool {
 	switch {
 	case f.Rule != ruleValue:
 		return false
-	case place == "spec.cruiseControl.autoRebalance.mode":
+	case plainPath == "spec.cruiseControl.autoRebalance.mode":
 		return f.Value == apiv1.ModeImbalance
 	}
-	return strings.HasSuffix(place, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
+	return strings.HasSuffix(plainPath, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
 }
 
-// isKubernetesSource reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.
-func isKubernetesSource(place string, given map[string]any) bool {
-	return strings.HasSuffix(place, ".env.valueFrom") && (given["fieldRef"] != nil || given["resourceFieldRef"] != nil || given["fileKeyRef"] != nil)
+// hasKubernetesOnlyEnvSource reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.
+func hasKubernetesOnlyEnvSource(plainPath string, given map[string]any) bool {
+	return strings.HasSuffix(plainPath, ".env.valueFrom") &&
+		(given["fieldRef"] != nil || given["resourceFieldRef"] != nil || given["fileKeyRef"] != nil)
 }

@@ -16,9 +16,10 @@ var successors = map[string]string{
 }
 
 // successor returns what to use instead of an unknown field, or "".
-func (u unknown) successor() string {
-	_, removed := u.known[u.name]
-	if removed && (u.place.name == "authentication" || u.place.name == "authorization") {
+func (u unknownField) successor() string {
+	// knownFields covers both API versions, so an unknown field that is listed there belongs to the other version.
+	_, removed := u.knownFields[u.name]
+	if removed && (u.location.name == "authentication" || u.location.name == "authorization") {
 		return "type: custom" // for OAuth, Keycloak and OPA
 	}
 	return successors[u.name]

@@ -13,38 +13,45 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explain returns the severity and the message for an unknown field, with a guess at the intended field. It refuses the field
-// only if a newer version of Strimzi is very unlikely to have it. That holds for a field of the other API version, for a config
-// key or label outside of its map, for a name that is one edit away from a known field, and for a misplaced field at the top
-// level, next to spec. Of all fields that Strimzi has added since 0.22, none is one edit away from another field of the same
-// object, and none is at the top level. All other unknown fields cause a warning.
-func (u unknown) explain() (rule.Severity, string) {
-	what := fmt.Sprintf("unknown field %s: ", words.Quote(u.name))
-	if f, ok := u.known[u.name]; ok {
-		return rule.Refuse, what + u.otherVersion(f)
+// This file guesses what the user meant by an unknown field. The guesses look at the enclosing object (a location), which has
+// both the fields that the CRD allows there (knownFields) and the fields that the user has set (givenFields).
+
+// explain returns the severity and the message for an unknown field, with a guess at the intended field. An unknown field
+// normally causes only a warning, because a newer version of Strimzi may have it. The field is refused if that is very
+// unlikely:
+//   - The field belongs to the other API version.
+//   - The field is a config key or a label outside of its map.
+//   - The name is one edit away from a known field. No field that Strimzi has added since 0.22 is that close to another field
+//     of the same object.
+//   - The field is misplaced at the top level, next to spec. Strimzi has added no field there since 0.22.
+func (u unknownField) explain() (rule.Severity, string) {
+	prefix := fmt.Sprintf("unknown field %s: ", words.Quote(u.name))
+	if f, ok := u.knownFields[u.name]; ok {
+		return rule.Refuse, prefix + u.explainOtherAPIVersion(f)
 	}
 	if instead := u.successor(); instead != "" {
-		return rule.Warn, what + "use " + instead + " instead"
+		return rule.Warn, prefix + "use " + instead + " instead"
 	}
-	ifMisplaced := rule.Warn
+	misplacedSeverity := rule.Warn
 	if u.parent == nil {
-		ifMisplaced = rule.Refuse
+		misplacedSeverity = rule.Refuse
 	}
-	const meant = "did you mean %s?"
+	const didYouMean = "did you mean %s?"
+	// The first guess that finds any names decides.
 	for _, guess := range []struct {
 		severity rule.Severity
 		format   string
 		names    func() []string
 	}{
-		{rule.Refuse, meant, func() []string { return words.Similar(u.name, u.candidates()) }},
-		{rule.Refuse, meant, u.inMap},
-		{rule.Warn, meant, u.qualified},
-		{ifMisplaced, meant, func() []string { return u.elsewhere(1) }},
-		{rule.Warn, "it belongs at %s, where it is set already: write it only there", u.setNearby},
-		{rule.Warn, meant, func() []string { return u.elsewhere(2) }},
-		{rule.Warn, meant, u.related},
+		{rule.Refuse, didYouMean, func() []string { return words.Similar(u.name, u.candidates()) }},
+		{rule.Refuse, didYouMean, u.guessMapKey},
+		{rule.Warn, didYouMean, u.guessPrefixedName},
+		{misplacedSeverity, didYouMean, func() []string { return u.guessWrongIndentation(1) }},
+		{rule.Warn, "it belongs at %s, where it is set already: write it only there", u.pathsAlreadySetNearby},
+		{rule.Warn, didYouMean, func() []string { return u.guessWrongIndentation(2) }},
+		{rule.Warn, didYouMean, u.guessRelatedNames},
 	} {
-		if len(u.name) > maxCompared {
+		if len(u.name) > maxComparedNameLength {
 			break
 		}
 		names := guess.names()
@@ -52,25 +59,28 @@ func (u unknown) explain() (rule.Severity, string) {
 			break
 		}
 		if len(names) > 0 {
-			return guess.severity, what + fmt.Sprintf(guess.format, words.OneOf(names))
+			return guess.severity, prefix + fmt.Sprintf(guess.format, words.OneOf(names))
 		}
 	}
-	return rule.Warn, what + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it", load().strimzi[v1])
+	return rule.Warn, prefix + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it",
+		loadTable().strimziReleases[v1])
 }
 
-// maxGuesses is the most field names that a message suggests. If more names are equally likely, the message suggests none.
+// maxGuesses is the maximum number of field names that a message suggests. If more names are equally likely, the message
+// suggests none.
 const maxGuesses = 3
 
-// maxCompared is the length in bytes above which a field name gets no suggestion, because comparing it would take too long.
-const maxCompared = 100
+// maxComparedNameLength is the length in bytes above which a field name gets no suggestion, because comparing it would take too
+// long.
+const maxComparedNameLength = 100
 
-// otherVersion explains a field that only another version of the API has.
-func (u unknown) otherVersion(f property) string {
-	_, ofPool := load().kinds[apiv1.KindKafkaNodePool]["spec"].value[u.name]
+// explainOtherAPIVersion explains a field that only another version of the API has.
+func (u unknownField) explainOtherAPIVersion(f property) string {
+	_, isPoolField := loadTable().fieldsByKind[apiv1.KindKafkaNodePool]["spec"].nestedFields[u.name]
 	switch {
-	case f.only == v1:
+	case f.onlyInVersion == v1:
 		return "only version v1 of the API has it"
-	case ofPool && u.place.String() == "spec.kafka":
+	case isPoolField && u.location.String() == "spec.kafka":
 		return fmt.Sprintf("set spec.%s of a KafkaNodePool instead", u.name)
 	}
 	if instead := u.successor(); instead != "" {
@@ -80,50 +90,51 @@ func (u unknown) otherVersion(f property) string {
 }
 
 // candidates returns the fields that the user may have meant, which are the known fields that are not already set.
-func (u unknown) candidates() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(u.known)), func(name string) bool {
-		_, given := u.given[name]
-		return given || !u.known[name].in(u.version)
+func (u unknownField) candidates() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(u.knownFields)), func(name string) bool {
+		_, isSet := u.givenFields[name]
+		return isSet || !u.knownFields[name].existsIn(u.version)
 	})
 }
 
-// inMap guesses that a name with a dot, such as retention.ms, is a key that belongs in the neighboring map "config" or
+// guessMapKey guesses that a name with a dot, such as retention.ms, is a key that belongs in the neighboring map "config" or
 // "labels", because no field has a dot in its name. It returns the path of the key in that map.
-func (u unknown) inMap() []string {
+func (u unknownField) guessMapKey() []string {
 	for _, name := range []string{"config", "labels"} {
-		if _, ok := u.known[name]; ok && strings.Contains(u.name, ".") {
-			return []string{u.at.Child(name).Key(u.name).String()}
+		if _, ok := u.knownFields[name]; ok && strings.Contains(u.name, ".") {
+			return []string{u.objectPath.Child(name).Key(u.name).String()}
 		}
 	}
 	return nil
 }
 
-// qualified guesses that the user left out the first part of a field name, which repeats the name of the enclosing object. For
-// example, it returns secretName for the unknown field "name" inside "secret".
-func (u unknown) qualified() []string {
+// guessPrefixedName guesses that the user left out the first part of a field name, which repeats the name of the enclosing
+// object. For example, it returns secretName for the unknown field "name" inside "secret".
+func (u unknownField) guessPrefixedName() []string {
 	for _, c := range u.candidates() {
 		first, ok := strings.CutSuffix(strings.ToLower(c), strings.ToLower(u.name))
-		if ok && len(first) > 2 && strings.HasSuffix(strings.ToLower(u.place.name), first) {
+		if ok && len(first) > 2 && strings.HasSuffix(strings.ToLower(u.location.name), first) {
 			return []string{strconv.Quote(c)}
 		}
 	}
 	return nil
 }
 
-// related returns the known fields whose names differ from the unknown name by a word at the beginning or the end, such as
-// partitions for numPartitions and class for storageClassName. If there are none, it returns the field with the most similar
-// spelling, if any.
-func (u unknown) related() []string {
+// guessRelatedNames returns the known fields whose names differ from the unknown name by a word at the beginning or the end,
+// such as partitions for numPartitions and class for storageClassName. If there are none, it returns the field with the most
+// similar spelling, if any.
+func (u unknownField) guessRelatedNames() []string {
 	candidates := u.candidates()
-	written, count := stem(u.name)
+	unknownStem, unknownWords := stem(u.name)
 	var names []string
 	for _, c := range candidates {
-		s, n := stem(c)
-		short, long := s, written
+		knownStem, knownWords := stem(c)
+		short, long := knownStem, unknownStem
 		if len(short) > len(long) {
 			short, long = long, short
 		}
-		if len(short) > 3 && max(n-count, count-n) <= 1 && (strings.HasPrefix(long, short) || strings.HasSuffix(long, short)) {
+		if len(short) > 3 && max(knownWords-unknownWords, unknownWords-knownWords) <= 1 &&
+			(strings.HasPrefix(long, short) || strings.HasSuffix(long, short)) {
 			names = append(names, strconv.Quote(c))
 		}
 	}
@@ -133,84 +144,88 @@ func (u unknown) related() []string {
 	return names
 }
 
-// stem returns a field name in lowercase and without the suffixes "Name" and "s", and the number of its words.
-func stem(name string) (text string, count int) {
+// stem returns a field name in lowercase and without the suffixes "Name" and "s", and the number of words that remain. For
+// example, storageClassName gives "storageclas" and 2.
+func stem(name string) (text string, wordCount int) {
 	name = strings.TrimSuffix(name, "Name")
-	count = 1
+	wordCount = 1
 	for i := 1; i < len(name); i++ {
 		if name[i] == '_' || name[i] == '-' || unicode.IsUpper(rune(name[i])) && unicode.IsLower(rune(name[i-1])) {
-			count++
+			wordCount++
 		}
 	}
-	return strings.TrimSuffix(strings.ToLower(name), "s"), count
+	return strings.TrimSuffix(strings.ToLower(name), "s"), wordCount
 }
 
-// setNearby returns the paths, one level above or below, at which a field with the same name is already set.
-func (u unknown) setNearby() []string {
-	near := u.below(u.version, true)
+// pathsAlreadySetNearby returns the paths, one level above or below, at which a field with the same name is already set.
+func (u unknownField) pathsAlreadySetNearby() []string {
+	neighbors := u.children(u.version, true)
 	if u.parent != nil {
-		near = append(near, u.parent)
+		neighbors = append(neighbors, u.parent)
 	}
 	var paths []string
-	for _, p := range near {
-		if f, ok := p.known[u.name]; ok && f.in(u.version) && p.given[u.name] != nil {
+	for _, p := range neighbors {
+		if f, ok := p.knownFields[u.name]; ok && f.existsIn(u.version) && p.givenFields[u.name] != nil {
 			paths = append(paths, p.pathOf(u.name))
 		}
 	}
 	return paths
 }
 
-// elsewhere guesses that the unknown field has the wrong indentation. It returns the paths, the given number of nesting levels
-// away, at which a field with the same name is allowed but not set. It first searches the nested objects that the resource has.
-// If that finds nothing, it also searches the objects that could be added next to the unknown field.
-func (u unknown) elsewhere(levels int) []string {
+// guessWrongIndentation returns the paths at which a field with the same name is allowed but not set. It looks exactly the
+// given number of nesting levels away, counting steps both up and down. For example, spec.roles is one level away from
+// spec.storage.roles.
+//
+// It first searches the nested objects that the resource has. If that finds nothing, it also searches the objects that could be
+// added next to the unknown field.
+func (u unknownField) guessWrongIndentation(levels int) []string {
 	var paths []string
-	above := u.place
-	for up := 0; up <= levels && above != nil; up++ {
-		paths = append(paths, above.missing(u.name, u.version, levels-up, true)...)
-		above = above.parent
+	ancestor := u.location
+	for up := 0; up <= levels && ancestor != nil; up++ {
+		paths = append(paths, ancestor.unsetPathsBelow(u.name, u.version, levels-up, true)...)
+		ancestor = ancestor.parent
 	}
 	if len(paths) > 0 {
 		return paths
 	}
-	return u.missing(u.name, u.version, levels, false)
+	return u.unsetPathsBelow(u.name, u.version, levels, false)
 }
 
-// missing returns the paths, the given number of levels below p, at which the named field is allowed but not set. With inGiven,
-// it descends only into objects that the resource has.
-func (p *place) missing(name, version string, levels int, inGiven bool) []string {
+// unsetPathsBelow returns the paths, the given number of levels below p, at which the named field is allowed but not set. With
+// onlyGiven, it descends only into objects that the resource has.
+func (p *location) unsetPathsBelow(name, version string, levels int, onlyGiven bool) []string {
 	if levels == 0 {
-		_, given := p.given[name]
-		if f, ok := p.known[name]; !ok || given || !f.in(version) {
+		_, given := p.givenFields[name]
+		if f, ok := p.knownFields[name]; !ok || given || !f.existsIn(version) {
 			return nil
 		}
 		return []string{p.pathOf(name)}
 	}
 	var paths []string
-	for _, below := range p.below(version, inGiven) {
-		paths = append(paths, below.missing(name, version, levels-1, inGiven)...)
+	for _, child := range p.children(version, onlyGiven) {
+		paths = append(paths, child.unsetPathsBelow(name, version, levels-1, onlyGiven)...)
 	}
 	return paths
 }
 
-// below returns the objects nested directly in p. A list is represented by its last item. Lists that are not set are skipped,
+// children returns the objects nested directly in p. A list is represented by its last item. Lists that are not set are skipped,
 // because the user cannot have meant one of their items.
-func (p *place) below(version string, onlyGiven bool) []*place {
-	var all []*place
-	for _, name := range slices.Sorted(maps.Keys(p.known)) {
-		value, isGiven := p.given[name]
-		f := p.known[name]
-		if f.value == nil || !f.in(version) || !isGiven && (onlyGiven || f.list) {
+func (p *location) children(version string, onlyGiven bool) []*location {
+	var all []*location
+	for _, name := range slices.Sorted(maps.Keys(p.knownFields)) {
+		value, isGiven := p.givenFields[name]
+		f := p.knownFields[name]
+		if f.nestedFields == nil || !f.existsIn(version) || !isGiven && (onlyGiven || f.isList) {
 			continue
 		}
-		at := p.at.Child(name)
+		childPath := p.objectPath.Child(name)
 		if list, _ := value.([]any); len(list) > 0 {
-			value, at = list[len(list)-1], at.Index(len(list)-1)
+			value, childPath = list[len(list)-1], childPath.Index(len(list)-1)
 		}
 		given, _ := value.(map[string]any)
-		all = append(all, &place{parent: p, name: name, at: at, known: f.value, given: given})
+		all = append(all, &location{parent: p, name: name, objectPath: childPath, knownFields: f.nestedFields, givenFields: given})
 	}
 	return all
 }
 
-func (p *place) pathOf(name string) string { return p.at.Child(name).String() }
+func (p *location) pathOf(name string) string { return p.objectPath.Child(name).String() }

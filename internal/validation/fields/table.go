@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// data is the table that is generated from Strimzi's CRDs. Each line describes one shape, which is what a CRD requires of a
+// tableText is the table that is generated from Strimzi's CRDs. Each line describes one shape, which is what a CRD requires of a
 // value. A line has the shape's name, its type, its constraints (key=value) and its fields (name:shape):
 //
 //	port integer minimum=9092
@@ -21,39 +21,43 @@ import (
 // releases from which the schemas of the API versions v1 and v1beta2 were taken.
 //
 //go:embed strimzi.txt
-var data string
+var tableText string
 
-// object has the fields of an object in all versions of the API, by name.
-type object map[string]property
+// fieldSet has the fields that an object can have in any version of the API, by name.
+type fieldSet map[string]property
 
 // property describes one field of an object.
 type property struct {
-	// only is the API version that has the field. It is empty if both versions have the field.
-	only string
-	// value has the fields of the value, or of each item of a list. It is nil for scalars, and for
+	// onlyInVersion is the API version that has the field. It is empty if both versions have the field.
+	onlyInVersion string
+	// nestedFields has the fields of the value, or of each item of a list. It is nil for scalars, and for
 	// objects that can have any fields.
-	value object
-	list  bool
+	nestedFields fieldSet
+	isList       bool
 }
 
-func (p property) in(version string) bool { return p.only == "" || p.only == version }
+func (p property) existsIn(version string) bool {
+	return p.onlyInVersion == "" || p.onlyInVersion == version
+}
 
-// resource is a kind in a version of the API.
-type resource struct{ kind, version string }
+// kindVersion is a kind in a version of the API.
+type kindVersion struct{ kind, version string }
 
-// table is the parsed form of data. kinds has the fields of each kind, merged across both API versions.
+// table is the parsed form of tableText.
 type table struct {
-	// strimzi has the version of Strimzi that each version of the API is from.
-	strimzi map[string]string
+	// strimziReleases has, by API version, the Strimzi release from which the schemas were taken.
+	strimziReleases map[string]string
 	// shapes has the shape of each whole resource.
-	shapes map[resource]*shape
-	kinds  map[string]object
-	// shared has the fields that Sluice's CRD of a kind has only because other kinds use the same Go types.
-	shared map[string]map[string]bool
+	shapes map[kindVersion]*shape
+	// fieldsByKind has the fields of each kind, merged across both API versions.
+	fieldsByKind map[string]fieldSet
+	// sharedTypeFields has, by kind, the paths of fields that the kind does not really have. Sluice's CRD lists them only
+	// because it is generated from Go types that several kinds share.
+	sharedTypeFields map[string]map[string]bool
 }
 
-// specs has the Go type of each kind's spec, in the order of the documentation.
-var specs = []struct {
+// specTypes has the Go type of each kind's spec, in the order of the documentation.
+var specTypes = []struct {
 	kind string
 	spec reflect.Type
 }{
@@ -63,94 +67,95 @@ var specs = []struct {
 	{apiv1.KindKafkaRebalance, reflect.TypeFor[apiv1.KafkaRebalanceSpec]()},
 	{apiv1.KindKafkaConnect, reflect.TypeFor[apiv1.ConnectSpec]()},
 	{apiv1.KindKafkaMirrorMaker2, reflect.TypeFor[apiv1.ConnectSpec]()},
-	{apiv1.KindKafkaUser, untyped},
-	{apiv1.KindKafkaConnector, untyped},
-	{apiv1.KindKafkaBridge, untyped},
+	{apiv1.KindKafkaUser, noGoType},
+	{apiv1.KindKafkaConnector, noGoType},
+	{apiv1.KindKafkaBridge, noGoType},
 }
 
-// untyped is the placeholder in specs for a kind whose spec has no Go type in package api/v1.
-var untyped = reflect.TypeFor[struct{}]()
+// noGoType is the placeholder in specTypes for a kind whose spec has no Go type in package api/v1.
+var noGoType = reflect.TypeFor[struct{}]()
 
-// load reads the table on first use.
-var load = sync.OnceValue(func() table {
-	first, lines, _ := strings.Cut(data, "\n")
-	versions, named := strings.Fields(first), readShapes(lines)
+// loadTable reads the table on first use.
+var loadTable = sync.OnceValue(func() table {
+	first, lines, _ := strings.Cut(tableText, "\n")
+	versions, shapesOfTable := strings.Fields(first), readShapes(lines)
 	t := table{
-		strimzi: map[string]string{v1: versions[1], v1beta2: versions[2]},
-		shapes:  map[resource]*shape{}, kinds: map[string]object{}, shared: map[string]map[string]bool{},
+		strimziReleases: map[string]string{v1: versions[1], v1beta2: versions[2]},
+		shapes:          map[kindVersion]*shape{}, fieldsByKind: map[string]fieldSet{}, sharedTypeFields: map[string]map[string]bool{},
 	}
-	metadata := object{}
-	metadata.addKubernetes(reflect.TypeFor[metav1.ObjectMeta]())
+	metadata := fieldSet{}
+	metadata.addKubernetesFields(reflect.TypeFor[metav1.ObjectMeta]())
 	// common has the top-level fields besides spec. Their values are not checked here, because the API server validates them
 	// itself or ignores them.
 	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]member{}}, "status": {}}
 	for name := range metadata {
 		common["metadata"].fields[name] = member{shape: &shape{}}
 	}
-	merged := merger{}
-	for _, s := range specs {
+	merged := versionMerger{}
+	for _, s := range specTypes {
 		for _, version := range []string{v1, v1beta2} {
-			root := named[s.kind+"@"+version]
+			root := shapesOfTable[s.kind+"@"+version]
 			for name, value := range common {
 				root.fields[name] = member{shape: value}
 			}
-			t.shapes[resource{s.kind, version}] = root
+			t.shapes[kindVersion{s.kind, version}] = root
 		}
-		t.kinds[s.kind] = merged.object(t.shapes[resource{s.kind, v1}], t.shapes[resource{s.kind, v1beta2}])
-		spec := t.kinds[s.kind]["spec"].value
-		spec.addKubernetes(s.spec)
-		t.shared[s.kind] = map[string]bool{}
-		addShared(t.shared[s.kind], "spec", s.spec, spec)
+		t.fieldsByKind[s.kind] = merged.merge(t.shapes[kindVersion{s.kind, v1}], t.shapes[kindVersion{s.kind, v1beta2}])
+		spec := t.fieldsByKind[s.kind]["spec"].nestedFields
+		spec.addKubernetesFields(s.spec)
+		t.sharedTypeFields[s.kind] = map[string]bool{}
+		addSharedTypeFields(t.sharedTypeFields[s.kind], "spec", s.spec, spec)
 	}
 	return t
 })
 
-// merger caches the merged object for each pair of a v1 shape and a v1beta2 shape.
-type merger map[[2]*shape]object
+// versionMerger merges the fields of both API versions. It caches the result for each pair of a v1 shape and a v1beta2 shape.
+type versionMerger map[[2]*shape]fieldSet
 
-// object merges the fields that a value has in v1 and in v1beta2. It returns nil if the value can have arbitrary fields.
-func (m merger) object(now, old *shape) object {
-	now, old = now.item(), old.item()
-	if o, ok := m[[2]*shape{now, old}]; ok || now.fields == nil && old.fields == nil {
+// merge merges the fields that a value has in v1 and in v1beta2. It returns nil if the value can have arbitrary fields.
+func (m versionMerger) merge(v1Shape, betaShape *shape) fieldSet {
+	v1Shape, betaShape = v1Shape.itemShape(), betaShape.itemShape()
+	if o, ok := m[[2]*shape{v1Shape, betaShape}]; ok || v1Shape.fields == nil && betaShape.fields == nil {
 		return o
 	}
-	o := object{}
-	for name, f := range old.fields {
-		if _, ok := now.fields[name]; !ok {
-			o[name] = property{only: v1beta2, value: m.object(f.shape, f.shape), list: f.is == typeArray}
+	o := fieldSet{}
+	for name, f := range betaShape.fields {
+		if _, ok := v1Shape.fields[name]; !ok {
+			o[name] = property{onlyInVersion: v1beta2, nestedFields: m.merge(f.shape, f.shape), isList: f.typeName == typeArray}
 		}
 	}
-	for name, f := range now.fields {
-		before, only := old.fields[name], ""
-		if before.shape == nil {
-			before, only = f, v1
+	for name, f := range v1Shape.fields {
+		betaField, onlyInVersion := betaShape.fields[name], ""
+		if betaField.shape == nil {
+			betaField, onlyInVersion = f, v1
 		}
-		o[name] = property{only: only, value: m.object(f.shape, before.shape), list: f.is == typeArray}
+		o[name] = property{onlyInVersion: onlyInVersion, nestedFields: m.merge(f.shape, betaField.shape), isList: f.typeName == typeArray}
 	}
-	m[[2]*shape{now, old}] = o
+	m[[2]*shape{v1Shape, betaShape}] = o
 	return o
 }
 
-// addShared adds the paths of the fields that a Go type has and version v1 of Strimzi's API lacks.
-func addShared(paths map[string]bool, path string, of reflect.Type, known object) {
-	for _, f := range reflect.VisibleFields(of) {
+// addSharedTypeFields adds to paths each field that goType has, but that Strimzi's API version v1 lacks. known has Strimzi's
+// fields for the object at path.
+func addSharedTypeFields(paths map[string]bool, path string, goType reflect.Type, known fieldSet) {
+	for _, f := range reflect.VisibleFields(goType) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		if name == "" || name == "-" {
 			continue // an embedded struct, whose fields VisibleFields lists too, or a field that is not encoded
 		}
-		at, value := path+"."+name, item(f.Type)
+		fieldPath, value := path+"."+name, elementType(f.Type)
 		property, ok := known[name]
 		switch {
-		case !ok || !property.in(v1):
-			paths[at] = true
-		case property.value != nil && value.Kind() == reflect.Struct && value.PkgPath() == ownTypes:
-			addShared(paths, at, value, property.value)
+		case !ok || !property.existsIn(v1):
+			paths[fieldPath] = true
+		case property.nestedFields != nil && value.Kind() == reflect.Struct && value.PkgPath() == apiPackagePath:
+			addSharedTypeFields(paths, fieldPath, value, property.nestedFields)
 		}
 	}
 }
 
-// item returns the type of a value, or that of the items of a list.
-func item(t reflect.Type) reflect.Type {
+// elementType strips pointers and slices from a type. For example, it returns T for []*T.
+func elementType(t reflect.Type) reflect.Type {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}

@@ -23,15 +23,15 @@ const (
 	ruleCombination = "field-combination"
 )
 
-const forSluice = " If the resource uses Sluice's CRDs, as in a cluster that Sluice runs, this is only a warning"
+const onlyWarnsWithSluiceCRDs = " If the resource uses Sluice's CRDs, as in a cluster that Sluice runs, this is only a warning"
 
 var violationRules = []rule.Rule[[]violation]{
-	violationRule(ruleRequired, rule.ReadsValue, "Strimzi's CRD requires the field."+forSluice+
+	violationRule(ruleRequired, rule.ReadsValue, "Strimzi's CRD requires the field."+onlyWarnsWithSluiceCRDs+
 		", except for a node pool's `storage` and the `type` of its volumes."),
-	violationRule(ruleType, rule.ReadsValue, "Strimzi's CRD requires a value of another type."+forSluice+"."),
+	violationRule(ruleType, rule.ReadsValue, "Strimzi's CRD requires a value of another type."+onlyWarnsWithSluiceCRDs+"."),
 	violationRule(ruleValue, rule.ReadsValue, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
-		forSluice+"."),
-	violationRule(ruleCombination, rule.ReadsObject, "Strimzi's CRD does not allow these fields together."+forSluice+"."),
+		onlyWarnsWithSluiceCRDs+"."),
+	violationRule(ruleCombination, rule.ReadsObject, "Strimzi's CRD does not allow these fields together."+onlyWarnsWithSluiceCRDs+"."),
 }
 
 func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]violation] {
@@ -49,149 +49,157 @@ func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]vi
 // violation is something that the API server would refuse with Strimzi's CRDs.
 type violation struct {
 	rule.Finding
-	// place is the field's path without list indexes, so that reordering a list does not make an existing fault look new.
-	place string
+	// plainPath is the field's path without list indexes, so that reordering a list does not make an existing fault look new.
+	plainPath string
 }
 
-func (v violation) String() string { return v.Rule + " " + v.place + " " + v.Value }
+func (v violation) String() string { return v.Rule + " " + v.plainPath + " " + v.Value }
 
 // Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
 // version already had the same fault; old is nil on creation. A finding has an empty value only if it is about a missing field.
-// ofSluice says that the object is meant for Sluice's more permissive CRDs. The values that only Sluice supports are then
-// valid, and a violation is only a warning unless Sluice cannot work with it. served is the schema of the CRD that is installed
-// in the Kubernetes cluster, or the zero value if that is unknown. A known schema overrides ofSluice, and if it comes from
-// another version of Strimzi, everything that it allows is valid.
-func Violations(object, old *unstructured.Unstructured, served Schema, ofSluice bool) []rule.Finding {
+//
+// usesSluiceCRDs says that the object is meant for Sluice's more permissive CRDs. The values that only Sluice supports are then
+// valid, and a violation is only a warning unless Sluice cannot work with it.
+//
+// served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value if that is unknown. If served
+// is known, it decides whose CRDs apply, and usesSluiceCRDs is ignored. The installed CRD may come from another version of
+// Strimzi, so everything that it allows is valid.
+func Violations(object, old *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
 	}
 	if served.Properties != nil {
-		ofSluice = served.OfSluice()
+		usesSluiceCRDs = served.OfSluice()
 	}
-	if ofSluice {
+	if usesSluiceCRDs {
 		served = Schema{} // Sluice's CRDs require almost nothing
 	}
-	found := violations(object, served, ofSluice)
+	found := findViolations(object, served, usesSluiceCRDs)
 	if old != nil && len(found) > 0 {
-		found = added(found, violations(old, served, ofSluice))
+		found = newFaults(found, findViolations(old, served, usesSluiceCRDs))
 	}
 	return rule.Run(violationRules, found)
 }
 
-func violations(o *unstructured.Unstructured, served Schema, ofSluice bool) []violation {
-	c := checker{version: schemaVersion(o.GroupVersionKind().Version), ofSluice: ofSluice}
-	if root := load().shapes[resource{o.GetKind(), c.version}]; root != nil {
-		c.value(position{shape: root, served: served}, o.Object)
+func findViolations(o *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []violation {
+	c := checker{version: schemaVersion(o.GroupVersionKind().Version), usesSluiceCRDs: usesSluiceCRDs}
+	if root := loadTable().shapes[kindVersion{o.GetKind(), c.version}]; root != nil {
+		c.checkValue(position{shape: root, served: served}, o.Object)
 	}
 	return c.found
 }
 
-// position is the path of a value, with the two descriptions that the value is compared with: its shape in Sluice's built-in
-// table of Strimzi's CRDs, and its schema in the installed CRD (served).
+// position is the path of a value, with the two schemas that the value is compared with. shape comes from Sluice's built-in
+// table of Strimzi's CRDs, and served comes from the CRD that is installed in the Kubernetes cluster.
 type position struct {
 	*shape
-	path   *field.Path
-	place  string
-	served Schema
+	path      *field.Path
+	plainPath string
+	served    Schema
 }
 
 func (p position) child(name string) position {
 	return position{
-		shape: p.fields[name].shape, path: p.path.Child(name), place: strings.TrimPrefix(p.place+"."+name, "."), served: p.served.Properties[name],
+		shape: p.fields[name].shape, path: p.path.Child(name), plainPath: strings.TrimPrefix(p.plainPath+"."+name, "."), served: p.served.Properties[name],
 	}
 }
 
-// isServed reports whether the API server has a schema for the value. That schema takes precedence over the built-in table.
-func (p position) isServed() bool { return p.served.Type != "" }
+// hasServedSchema reports whether the API server has a schema for the value. That schema takes precedence over the built-in table.
+func (p position) hasServedSchema() bool { return p.served.Type != "" }
 
+// checker walks an object and collects its violations.
 type checker struct {
-	version  string
-	ofSluice bool
-	found    []violation
+	version        string
+	usesSluiceCRDs bool
+	found          []violation
 }
 
 // add records a violation of the rule with the given name. value is empty if the violation is a missing field.
-func (c *checker) add(name string, at position, value, message string) {
-	f := rule.Finding{Rule: name, Severity: rule.Refuse, Path: at.path, Value: value, Message: message}
+func (c *checker) add(ruleName string, at position, value, message string) {
+	f := rule.Finding{Rule: ruleName, Severity: rule.Refuse, Path: at.path, Value: value, Message: message}
 	switch {
-	case len(c.found) == maxFound, c.ofSluice && isOwnValue(at.place, f):
+	case len(c.found) == maxFaults, c.usesSluiceCRDs && isSluiceOnlyValue(at.plainPath, f):
 		return
-	case !c.ofSluice || doesNotWork(at.place, f):
+	case !c.usesSluiceCRDs || breaksSluiceCluster(at.plainPath, f):
 	case value == "":
 		f.Severity, f.Message = rule.Warn, "Strimzi would refuse the resource without it: "+message
 	default:
 		f.Severity, f.Message = rule.Warn, "Strimzi would refuse "+words.Quote(value)+": "+message
 	}
-	c.found = append(c.found, violation{Finding: f, place: at.place})
+	c.found = append(c.found, violation{Finding: f, plainPath: at.plainPath})
 }
 
-func (c *checker) value(at position, value any) {
-	if at.is == typeAny || len(c.found) == maxFound {
+func (c *checker) checkValue(at position, value any) {
+	if at.typeName == typeAny || len(c.found) == maxFaults {
 		return
 	}
 	if !at.hasType(value) {
-		if other := (shape{is: at.served.Type}); !at.isServed() || !other.hasType(value) {
-			c.add(ruleType, at, Written(value), WrongType(at.is, value))
+		if servedShape := (shape{typeName: at.served.Type}); !at.hasServedSchema() || !servedShape.hasType(value) {
+			c.add(ruleType, at, Written(value), WrongType(at.typeName, value))
 		}
 		return
 	}
 	switch v := value.(type) {
 	case map[string]any:
-		c.object(at, v)
+		c.checkObject(at, v)
 	case []any:
-		c.list(at, v)
+		c.checkList(at, v)
 	case string:
-		c.text(at, v)
+		c.checkString(at, v)
 	case int64, float64:
-		c.number(at, value)
+		c.checkNumber(at, value)
 	}
 }
 
-// object checks the fields of an object. It skips null and unknown fields, because the API server drops both before it validates.
-func (c *checker) object(at position, given map[string]any) {
-	if at.fields == nil && at.of == nil {
+// checkObject checks the fields of an object. It skips null and unknown fields, because the API server drops both before it
+// validates.
+func (c *checker) checkObject(at position, given map[string]any) {
+	if at.fields == nil && at.element == nil {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		switch {
 		case given[name] == nil:
-		case at.of != nil:
-			c.value(position{shape: at.of, path: at.path.Key(name), place: at.place}, given[name])
+		case at.element != nil:
+			c.checkValue(position{shape: at.element, path: at.path.Key(name), plainPath: at.plainPath}, given[name])
 		case at.fields[name].shape != nil:
-			c.value(at.child(name), given[name])
+			c.checkValue(at.child(name), given[name])
 		}
 	}
-	c.together(at, given)
+	c.checkWholeObject(at, given)
 }
 
-// together checks the constraints on an object as a whole: required fields, oneOf and CEL rules.
-func (c *checker) together(at position, given map[string]any) {
+// checkWholeObject checks the constraints on an object as a whole: required fields, oneOf and CEL rules.
+func (c *checker) checkWholeObject(at position, given map[string]any) {
 	for _, name := range at.required {
-		if given[name] == nil && (!at.isServed() || slices.Contains(at.served.Required, name)) {
-			c.missing(at, given, name, "")
+		if given[name] == nil && (!at.hasServedSchema() || slices.Contains(at.served.Required, name)) {
+			c.addMissingField(at, given, name, "")
 		}
 	}
-	c.oneOf(at, given)
-	for _, b := range at.brokenRules(given) {
+	c.checkOneOf(at, given)
+	for _, b := range at.celViolations(given) {
 		if given[b.field] == nil {
-			c.missing(at, given, b.field, b.message)
+			c.addMissingField(at, given, b.field, b.message)
 		} else {
 			c.add(ruleCombination, at.child(b.field), Written(given[b.field]), b.message)
 		}
 	}
 }
 
-// missing records that a required field is missing, unless the field is only misspelled, which the rule field-unknown reports.
-func (c *checker) missing(in position, given map[string]any, name, because string) {
-	if !in.isMisspelt(given, name) {
-		at := in.child(name)
-		c.add(ruleRequired, at, "", "add this field"+cmp.Or(because, at.hint()))
+// addMissingField records that a required field is missing, unless the field is only misspelled, which the rule field-unknown
+// reports.
+func (c *checker) addMissingField(parent position, given map[string]any, name, messageEnd string) {
+	if !parent.hasMisspellingOf(given, name) {
+		at := parent.child(name)
+		c.add(ruleRequired, at, "", "add this field"+cmp.Or(messageEnd, at.describeExpectedValue()))
 	}
 }
 
-func (s *shape) isMisspelt(given map[string]any, names ...string) bool {
+// hasMisspellingOf reports whether the object has an unknown field that looks like a typo of one of names. Names that the
+// object already has are not considered.
+func (s *shape) hasMisspellingOf(given map[string]any, names ...string) bool {
 	for written := range given {
-		if s.fields[written].shape != nil || len(written) > maxCompared {
+		if s.fields[written].shape != nil || len(written) > maxComparedNameLength {
 			continue
 		}
 		absent := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok := given[name]; return ok })
@@ -202,13 +210,13 @@ func (s *shape) isMisspelt(given map[string]any, names ...string) bool {
 	return false
 }
 
-func (c *checker) oneOf(at position, given map[string]any) {
-	set := slices.DeleteFunc(slices.Clone(at.oneOf), func(name string) bool { return given[name] == nil })
+func (c *checker) checkOneOf(at position, given map[string]any) {
+	setFields := slices.DeleteFunc(slices.Clone(at.oneOf), func(name string) bool { return given[name] == nil })
 	switch {
-	case len(set) > 1:
-		c.add(ruleCombination, at, strings.Join(set, " and "), "only one of these fields may be set: remove the other")
-	case len(set) == 1, at.oneOf == nil, at.isMisspelt(given, at.oneOf...), at.hasNewerField(given):
-	case c.ofSluice && isKubernetesSource(at.place, given):
+	case len(setFields) > 1:
+		c.add(ruleCombination, at, strings.Join(setFields, " and "), "only one of these fields may be set: remove the other")
+	case len(setFields) == 1, at.oneOf == nil, at.hasMisspellingOf(given, at.oneOf...), at.hasNewerField(given):
+	case c.usesSluiceCRDs && hasKubernetesOnlyEnvSource(at.plainPath, given):
 	default:
 		c.add(ruleRequired, at, "", "add the field "+words.OneOf(at.oneOf))
 	}
@@ -224,7 +232,7 @@ func (p position) hasNewerField(given map[string]any) bool {
 	return false
 }
 
-func (c *checker) list(at position, items []any) {
+func (c *checker) checkList(at position, items []any) {
 	if len(items) < at.minItems {
 		c.add(ruleValue, at, Written(items), "must have at least "+words.Count(at.minItems, "item"))
 	}
@@ -233,34 +241,34 @@ func (c *checker) list(at position, items []any) {
 		served = *at.served.Items
 	}
 	for i, item := range items {
-		c.value(position{shape: at.of, path: at.path.Index(i), place: at.place, served: served}, item)
+		c.checkValue(position{shape: at.element, path: at.path.Index(i), plainPath: at.plainPath, served: served}, item)
 	}
 }
 
-func (c *checker) text(at position, text string) {
-	if at.pattern != nil && !at.pattern.MatchString(text) && (!at.isServed() || at.served.Pattern == at.pattern.String()) {
-		c.add(ruleValue, at, Written(text), at.wrongForm())
+func (c *checker) checkString(at position, text string) {
+	if at.pattern != nil && !at.pattern.MatchString(text) && (!at.hasServedSchema() || at.served.Pattern == at.pattern.String()) {
+		c.add(ruleValue, at, Written(text), at.describePatternMismatch())
 	}
-	allowed, by := at.enum, "Strimzi "+load().strimzi[c.version]
-	if at.isServed() && allowed != nil {
-		allowed, by = nil, "the cluster's CRD"
+	allowed, source := at.enum, "Strimzi "+loadTable().strimziReleases[c.version]
+	if at.hasServedSchema() && allowed != nil {
+		allowed, source = nil, "the cluster's CRD"
 		for _, v := range at.served.Enum {
 			allowed = append(allowed, fmt.Sprint(v))
 		}
 	}
 	if allowed != nil && !slices.Contains(allowed, text) {
-		c.add(ruleValue, at, Written(text), notListed(text, allowed, by))
+		c.add(ruleValue, at, Written(text), describeEnumMismatch(text, allowed, source))
 	}
 }
 
-func (c *checker) number(at position, value any) {
+func (c *checker) checkNumber(at position, value any) {
 	n, _ := asFloat(value)
 	bounds := at.shape
-	if at.isServed() && !bounds.inRange(n) {
+	if at.hasServedSchema() && !bounds.inRange(n) {
 		bounds = &shape{minimum: at.served.Minimum, maximum: at.served.Maximum}
 	}
 	if !bounds.inRange(n) {
-		c.add(ruleValue, at, Written(value), bounds.outOfRange())
+		c.add(ruleValue, at, Written(value), bounds.describeAllowedRange())
 	}
 }
 

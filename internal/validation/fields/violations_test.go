@@ -136,7 +136,7 @@ func scannerAgrees(t *testing.T, o *unstructured.Unstructured) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	faults := len(find(o, Schema{})) + len(violations(o, Schema{}, false))
+	faults := len(findUnknownFields(o, Schema{})) + len(findViolations(o, Schema{}, false))
 	if Conforms(o.GetKind(), o.GroupVersionKind().Version, raw) != (faults == 0) {
 		t.Errorf("the scanner does not agree that there are %d faults in %s", faults, raw)
 	}
@@ -144,15 +144,15 @@ func scannerAgrees(t *testing.T, o *unstructured.Unstructured) {
 
 // least returns the smallest value that has a shape.
 func least(s *shape) any {
-	switch s.is {
+	switch s.typeName {
 	case typeArray:
-		return []any{least(s.of)}
+		return []any{least(s.element)}
 	case typeObject:
 		o := map[string]any{}
 		for _, name := range slices.Concat(s.required, s.oneOf[:min(1, len(s.oneOf))]) {
 			o[name] = least(s.fields[name].shape)
 		}
-		for _, b := range s.brokenRules(o) {
+		for _, b := range s.celViolations(o) {
 			o[b.field] = least(s.fields[b.field].shape)
 		}
 		return o
@@ -173,17 +173,17 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	done := map[*shape]bool{}
 	var walk func(s *shape, place string, with func(any) *unstructured.Unstructured)
 	walk = func(s *shape, place string, with func(any) *unstructured.Unstructured) {
-		if done[s] || s.is == typeAny {
+		if done[s] || s.typeName == typeAny {
 			return
 		}
 		done[s] = true
 		if place != "" {
 			visit(s, place, with)
 		}
-		if s.is == typeArray {
-			walk(s.of, place, func(v any) *unstructured.Unstructured { return with([]any{v}) })
-		} else if s.of != nil {
-			walk(s.of, place, func(v any) *unstructured.Unstructured { return with(map[string]any{"a": v}) })
+		if s.typeName == typeArray {
+			walk(s.element, place, func(v any) *unstructured.Unstructured { return with([]any{v}) })
+		} else if s.element != nil {
+			walk(s.element, place, func(v any) *unstructured.Unstructured { return with(map[string]any{"a": v}) })
 		}
 		for _, name := range slices.Sorted(maps.Keys(s.fields)) {
 			walk(s.fields[name].shape, place+"."+name, func(v any) *unstructured.Unstructured {
@@ -195,7 +195,7 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	}
 	for _, kind := range Kinds() {
 		for _, version := range []string{v1, v1beta2} {
-			walk(load().shapes[resource{kind, version}], "", func(v any) *unstructured.Unstructured {
+			walk(loadTable().shapes[kindVersion{kind, version}], "", func(v any) *unstructured.Unstructured {
 				o := &unstructured.Unstructured{Object: v.(map[string]any)}
 				o.SetAPIVersion("kafka.strimzi.io/" + version)
 				o.SetKind(kind)
@@ -215,9 +215,9 @@ func TestFastJSONScannerAgreesWithTheFullSchemaCheckOnEveryFieldType(t *testing.
 }
 
 // A new version of Strimzi can add a CEL rule or a pattern.
-func TestEveryCELRuleOfStrimzisCRDsIsImplementedAndEveryRegexHasADescription(t *testing.T) {
+func TestEveryCELRuleAndRegexInStrimzisCRDsHasAnErrorMessage(t *testing.T) {
 	t.Parallel()
-	for line := range strings.Lines(data) {
+	for line := range strings.Lines(tableText) {
 		for part := range strings.FieldsSeq(line) {
 			if key, ok := strings.CutPrefix(part, "rule="); ok && celRules[key] == nil {
 				t.Fatalf("add the rule %s to celRules: %s", key, line)
@@ -225,7 +225,7 @@ func TestEveryCELRuleOfStrimzisCRDsIsImplementedAndEveryRegexHasADescription(t *
 		}
 	}
 	eachShape(func(s *shape, place string, _ func(any) *unstructured.Unstructured) {
-		if s.pattern != nil && strings.Contains(position{shape: s, place: place}.wrongForm(), s.pattern.String()) {
+		if s.pattern != nil && strings.Contains(position{shape: s, plainPath: place}.describePatternMismatch(), s.pattern.String()) {
 			t.Errorf("add the pattern of %s to forms", place)
 		}
 	})
@@ -245,7 +245,7 @@ func TestUpdateReportsOnlyTheCRDSchemaViolationsThatItIntroduces(t *testing.T) {
 		"a field is removed":      {pool(``), `{kind: KafkaNodePool, spec: {replicas: 1, roles: [broker]}}`, 1},
 		"converted to v1":         {inV1beta2(`{kind: KafkaTopic}`), `{kind: KafkaTopic}`, 1},
 		"being deleted":           {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}}`, 0},
-		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFound)), maxFound},
+		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFaults)), maxFaults},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

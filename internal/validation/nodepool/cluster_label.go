@@ -44,17 +44,17 @@ var clusterChanged = rule.Rule[input]{
 // checkClusterChanged refuses to move a pool to another cluster. A node keeps the cluster ID that its disks were formatted with,
 // and does not start in another cluster.
 func checkClusterChanged(in input) []rule.Finding {
-	now := in.pool.Labels[apiv1.LabelCluster]
-	if in.old == nil || now == "" || len(in.observed().NodeIDs) == 0 {
+	newCluster := in.pool.Labels[apiv1.LabelCluster]
+	if in.old == nil || newCluster == "" || len(in.poolStatus().NodeIDs) == 0 {
 		return nil
 	}
-	was := in.old.Labels[apiv1.LabelCluster]
-	if was == "" || was == now {
+	oldCluster := in.old.Labels[apiv1.LabelCluster]
+	if oldCluster == "" || oldCluster == newCluster {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.ClusterLabelPath(), Value: now,
+		Severity: rule.Refuse, Path: rule.ClusterLabelPath(), Value: newCluster,
 		Message: fmt.Sprintf("the pool has nodes that belong to Kafka %s, with their data, and they cannot move to another cluster: "+
-			"set the label back, and create another pool for %s", words.Quote(was), words.Quote(now)),
+			"set the label back, and create another pool for %s", words.Quote(oldCluster), words.Quote(newCluster)),
 	}}
 }

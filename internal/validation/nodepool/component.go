@@ -10,23 +10,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// checkComponent applies the shared rules for resources, JVM options and labels to a node pool. k is the pool's Kafka, or nil
-// if that is unknown.
+// checkComponent applies to a node pool the rules that all of Strimzi's components share: those for resources, JVM options and
+// labels. k is the pool's Kafka, or nil if that is unknown.
 func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
-	path, mayWork := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
-	found := warnIfEmpty(pool, compute.Check(compute.Container{Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: mayWork}))
-	if k.HandedOver() {
+	// Faults that only Strimzi rejects are just warnings if Sluice or an older Strimzi may run the cluster.
+	path, onlyWarn := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
+	found := onlyWarnIfZeroReplicas(pool, compute.Check(compute.Container{
+		Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: onlyWarn}))
+	if k.HandedOver() { // Sluice runs the cluster, and the label rules are only for Strimzi
 		return found
 	}
-	ofStrimzi := append(component.CheckLabels(pool), component.Check(component.Spec{Path: path, Template: component.JSON(pool.Spec.Template)})...)
-	if mayWork {
-		rule.OnlyWarn(ofStrimzi)
+	labelFindings := append(component.CheckLabels(pool),
+		component.Check(component.Spec{Path: path, Template: component.JSON(pool.Spec.Template)})...)
+	if onlyWarn {
+		rule.OnlyWarn(labelFindings)
 	}
-	return append(found, ofStrimzi...)
+	return append(found, labelFindings...)
 }
 
-// warnIfEmpty turns refusals into warnings if the pool has zero replicas, because no pod has to start.
-func warnIfEmpty(pool *apiv1.KafkaNodePool, found []rule.Finding) []rule.Finding {
+// onlyWarnIfZeroReplicas turns refusals into warnings if the pool has zero replicas, because no pod has to start.
+func onlyWarnIfZeroReplicas(pool *apiv1.KafkaNodePool, found []rule.Finding) []rule.Finding {
 	if pool.Spec.Replicas != nil && *pool.Spec.Replicas == 0 {
 		rule.OnlyWarn(found)
 	}
@@ -42,5 +45,5 @@ func checkMemory(in input) []rule.Finding {
 	if !in.related.Kafka.HandedOver() {
 		return nil
 	}
-	return warnIfEmpty(in.pool, kafka.CheckMemory(in.pool, in.related.Kafka))
+	return onlyWarnIfZeroReplicas(in.pool, kafka.CheckMemory(in.pool, in.related.Kafka))
 }

@@ -13,36 +13,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// controllersOf returns the number of controllers that a pool's spec asks for, and whether that number is known.
-func controllersOf(p *apiv1.KafkaNodePool) (int64, bool) {
+// controllersInSpec returns the number of controllers that a pool's spec asks for, and whether that number is known.
+func controllersInSpec(p *apiv1.KafkaNodePool) (int64, bool) {
 	if !nodepool.IsController(p) {
 		return 0, true
 	}
 	return nodepool.DesiredReplicas(p)
 }
 
-// committedControllers returns the number of controllers that a pool has according to its status.
-func committedControllers(p *apiv1.KafkaNodePool) int64 {
+// controllersInStatus returns the number of controllers that a pool has according to its status.
+func controllersInStatus(p *apiv1.KafkaNodePool) int64 {
 	if !slices.Contains(p.Status.Roles, apiv1.RoleController) {
 		return 0
 	}
 	return int64(len(p.Status.NodeIDs))
 }
 
-// otherControllers reports whether another pool of the cluster has controllers.
-func (in input) otherControllers() bool {
+// anotherPoolHasControllers reports whether another pool of the cluster has controllers.
+func (in input) anotherPoolHasControllers() bool {
 	return slices.ContainsFunc(in.related.Pools, func(p apiv1.KafkaNodePool) bool {
-		return p.Name != in.pool.Name && committedControllers(&p) > 0
+		return p.Name != in.pool.Name && controllersInStatus(&p) > 0
 	})
 }
 
-// desiredControllers returns the number of controllers that the pool asks for. A pool without spec.replicas keeps its current nodes.
+// desiredControllers returns the number of controllers that the pool asks for. A pool without spec.replicas keeps its current
+// nodes.
 func (in input) desiredControllers() (int64, bool) {
 	if nodepool.IsController(in.pool) && in.pool.Spec.Replicas == nil {
-		n := int64(len(in.observed().NodeIDs))
+		n := int64(len(in.poolStatus().NodeIDs))
 		return n, n > 0
 	}
-	return controllersOf(in.pool)
+	return controllersInSpec(in.pool)
 }
 
 // currentControllers returns the number of controllers that the pool has before the change, and whether that number is known. If
@@ -51,13 +52,14 @@ func (in input) currentControllers() (int64, bool) {
 	if in.old == nil {
 		// If the Kafka's status already lists the new pool, the pool was force-deleted and is now being recreated. Its
 		// controllers may still run, so their number is unknown.
-		again := slices.ContainsFunc(in.related.Kafka.Status.KafkaNodePools, func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
-		return 0, !again
+		isRecreated := slices.ContainsFunc(in.related.Kafka.Status.KafkaNodePools,
+			func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
+		return 0, !isRecreated
 	}
-	if n := committedControllers(in.old); n > 0 || in.otherControllers() {
+	if n := controllersInStatus(in.old); n > 0 || in.anotherPoolHasControllers() {
 		return n, true
 	}
-	return controllersOf(in.old)
+	return controllersInSpec(in.old)
 }
 
 var controllersChanged = rule.Rule[input]{
@@ -75,36 +77,37 @@ func checkControllersChanged(in input) []rule.Finding {
 	if k == nil || k.Status.ClusterID == "" {
 		return nil
 	}
-	now, known := in.desiredControllers()
-	was, knownBefore := in.currentControllers()
-	if !known || !knownBefore || now == was {
+	desired, desiredKnown := in.desiredControllers()
+	current, currentKnown := in.currentControllers()
+	if !desiredKnown || !currentKnown || desired == current {
 		return nil
 	}
 	f := rule.Finding{
-		Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10),
+		Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(desired, 10),
 		// While a cluster is being set up, its first pool of controllers may be applied after the Kafka already has a cluster
-		// ID. Joining makes the finding a mere warning until the Kafka has been reconciled.
-		Joining: in.old == nil && !in.otherControllers(),
-		Message: "the controllers of a running cluster cannot change, and this pool " + in.keepControllers(now, was),
+		// ID. That pool must not be refused, so Joining turns the refusal into a warning until the operator has reconciled the
+		// Kafka (see rule.Settle).
+		Joining: in.old == nil && !in.anotherPoolHasControllers(),
+		Message: "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
 	}
 	if in.old != nil && nodepool.IsController(in.old) != nodepool.IsController(in.pool) {
 		f.Path, f.Value = field.NewPath("spec", "roles"), strings.Join(in.pool.Spec.Roles, ",")
 	}
-	if k.HandedOver() {
+	if k.HandedOver() { // Sluice runs the cluster
 		f.Severity = rule.Refuse
 	}
 	return []rule.Finding{f}
 }
 
-// keepControllers returns the end of the message, which says how to keep the pool's number of controllers unchanged.
-func (in input) keepControllers(now, was int64) string {
+// explainHowToKeepControllers returns the end of the message, which says how to keep the pool's number of controllers unchanged.
+func (in input) explainHowToKeepControllers(desired, current int64) string {
 	switch {
-	case was == 0:
-		return fmt.Sprintf("would add %d: leave the role %s out of spec.roles", now, apiv1.RoleController)
+	case current == 0:
+		return fmt.Sprintf("would add %d: leave the role %s out of spec.roles", desired, apiv1.RoleController)
 	case !nodepool.IsController(in.pool):
-		return fmt.Sprintf("would remove %d: keep the role %s in spec.roles", was, apiv1.RoleController)
+		return fmt.Sprintf("would remove %d: keep the role %s in spec.roles", current, apiv1.RoleController)
 	}
-	return fmt.Sprintf("has %d: set spec.replicas to %[1]d", was)
+	return fmt.Sprintf("has %d: set spec.replicas to %[1]d", current)
 }
 
 var controllersEven = rule.Rule[input]{
@@ -113,15 +116,15 @@ var controllersEven = rule.Rule[input]{
 	Check:   checkControllersEven,
 }
 
-// checkControllersEven warns about an even number of controllers. A quorum of 2n voters tolerates no more failures than a quorum
-// of 2n−1.
+// checkControllersEven warns about an even number of controllers. A quorum needs a majority, so 4 voters tolerate one failure,
+// just as 3 voters do.
 func checkControllersEven(in input) []rule.Finding {
 	if !nodepool.IsController(in.pool) || in.related.PoolsUnclear {
 		return nil
 	}
 	var total int64
 	for _, p := range in.related.PoolsWith(in.pool) {
-		n, ok := controllersOf(p)
+		n, ok := controllersInSpec(p)
 		if !ok {
 			return nil
 		}

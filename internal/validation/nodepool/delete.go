@@ -43,7 +43,7 @@ func checkDeletionControllers(in input) []rule.Finding {
 	if in.related.Kafka.Status.ClusterID == "" || !nodepool.HasControllers(in.pool) || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
 		return nil
 	}
-	if committedControllers(in.pool) == 0 && in.otherControllers() {
+	if controllersInStatus(in.pool) == 0 && in.anotherPoolHasControllers() {
 		return nil // the pool was added after the quorum had formed, so it has no voters
 	}
 	return []rule.Finding{{
@@ -66,20 +66,22 @@ var deletionReplicas = rule.Rule[input]{
 // checkDeletionReplicas refuses to delete a pool whose brokers may hold replicas. Strimzi checks brokers only in a scale-down
 // (KafkaClusterCreator), and the garbage collector removes the pods of a deleted pool regardless of their data.
 func checkDeletionReplicas(in input) []rule.Finding {
-	loss := in.lossByDeletion()
-	if loss == "" {
+	replicasAtRisk := in.describeReplicasAtRisk()
+	if replicasAtRisk == "" {
 		return nil
 	}
 	f := rule.Finding{Path: field.NewPath("metadata", "name"), Value: in.pool.Name}
-	if skipsCheck(in.related.Kafka) {
-		f.Message = fmt.Sprintf("%s, and the data is lost: %s on the Kafka switches the check off", loss, apiv1.AnnotationSkipScaleDownCheck)
+	if skipsScaleDownCheck(in.related.Kafka) {
+		f.Message = fmt.Sprintf("%s, and the data is lost: %s on the Kafka switches the check off",
+			replicasAtRisk, apiv1.AnnotationSkipScaleDownCheck)
 		return []rule.Finding{f}
 	}
 	f.Severity = rule.Refuse
 	f.Message = fmt.Sprintf("%s, which would be lost: scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone; "+
-		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true", loss, apiv1.AnnotationSkipScaleDownCheck)
+		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true",
+		replicasAtRisk, apiv1.AnnotationSkipScaleDownCheck)
 	if nodepool.HasControllers(in.pool) {
-		f.Message = loss + ", which would be lost: keep the pool for its controllers, and remove its role broker to move the replicas away"
+		f.Message = replicasAtRisk + ", which would be lost: keep the pool for its controllers, and remove its role broker to move the replicas away"
 	}
 	return []rule.Finding{f}
 }
@@ -94,12 +96,14 @@ var deletionProtectedTopics = rule.Rule[input]{
 }
 
 // checkDeletionProtectedTopics refuses to delete a pool together with its disks while the cluster has a topic with
-// sluice.dev/deletion-policy: protect. It assumes that every broker with replicas holds a replica of that topic, because
-// admission does not know which topics a broker holds. It applies only if the Kafka has the annotation
-// strimzi.io/skip-broker-scaledown-check, because otherwise the rule pool-deletion-replicas already refuses.
+// sluice.dev/deletion-policy: protect. The webhook does not know which topics a broker holds, so it assumes that every broker
+// with replicas holds a replica of that topic.
+//
+// The rule applies only if the Kafka has the annotation strimzi.io/skip-broker-scaledown-check. Without that annotation, the
+// rule pool-deletion-replicas already refuses.
 func checkDeletionProtectedTopics(in input) []rule.Finding {
-	loss := in.lossByDeletion()
-	if loss == "" || !skipsCheck(in.related.Kafka) {
+	replicasAtRisk := in.describeReplicasAtRisk()
+	if replicasAtRisk == "" || !skipsScaleDownCheck(in.related.Kafka) {
 		return nil
 	}
 	topics := protection.TopicsLostWithPool(in.pool, in.related)
@@ -108,54 +112,58 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 	}
 	// The message first asks to remove strimzi.io/skip-broker-scaledown-check, because with that annotation, a scale-down would
 	// also remove the brokers without moving their replicas.
-	emptying := "scale the pool to 0 (spec.replicas)"
+	howToEmpty := "scale the pool to 0 (spec.replicas)"
 	if nodepool.HasControllers(in.pool) {
-		emptying = "remove the role broker from the pool"
+		howToEmpty = "remove the role broker from the pool"
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"),
 		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of the protected %s may be lost: to move the replicas, "+
 			"remove the annotation %s from the Kafka, and then %s; to give up the records, first remove the annotation %s "+
-			"from each protected topic", loss, words.Named("KafkaTopic", topics, words.Few), apiv1.AnnotationSkipScaleDownCheck, emptying, apiv1.AnnotationDeletionPolicy),
+			"from each protected topic", replicasAtRisk, words.Named("KafkaTopic", topics, words.Few),
+			apiv1.AnnotationSkipScaleDownCheck, howToEmpty, apiv1.AnnotationDeletionPolicy),
 	}}
 }
 
-// lossByDeletion describes the replicas that the pool's brokers hold or may hold. It returns an empty string if the pool has no
-// brokers, or if they were observed to be empty.
-func (in input) lossByDeletion() string {
+// describeReplicasAtRisk describes the replicas that the pool's brokers hold or may hold. It returns an empty string if the
+// pool has no brokers, or if they were observed to be empty.
+func (in input) describeReplicasAtRisk() string {
 	roles := in.pool.Status.Roles
 	if len(roles) == 0 {
 		roles = in.pool.Spec.Roles
 	}
-	var holding, unknown []int32
+	var nonEmptyIDs, unknownIDs []int32
 	var replicas int64
 	for _, id := range nodepool.ValidIDs(in.pool.Status.NodeIDs) {
 		switch held, known := in.replicasOn(id); {
 		case held > 0:
-			holding, replicas = append(holding, id), replicas+held
+			nonEmptyIDs, replicas = append(nonEmptyIDs, id), replicas+held
 		case !known && slices.Contains(roles, apiv1.RoleBroker):
-			unknown = append(unknown, id)
+			unknownIDs = append(unknownIDs, id)
 		}
 	}
 	switch {
-	case len(holding) == 1:
-		return fmt.Sprintf("broker %d of this pool holds %s", holding[0], words.Count(replicas, "replica"))
-	case len(holding) > 1:
-		return fmt.Sprintf("%s of this pool hold %s", words.Brokers(holding, words.Few), words.Count(replicas, "replica"))
-	case len(unknown) > 0:
-		return words.Brokers(unknown, words.Few) + " of this pool may hold replicas"
+	case len(nonEmptyIDs) == 1:
+		return fmt.Sprintf("broker %d of this pool holds %s", nonEmptyIDs[0], words.Count(replicas, "replica"))
+	case len(nonEmptyIDs) > 1:
+		return fmt.Sprintf("%s of this pool hold %s", words.Brokers(nonEmptyIDs, words.Few), words.Count(replicas, "replica"))
+	case len(unknownIDs) > 0:
+		return words.Brokers(unknownIDs, words.Few) + " of this pool may hold replicas"
 	}
 	return ""
 }
 
-// replicasOn returns how many replicas a node held when it was last observed, and whether that number is known to be current. In
-// a Strimzi cluster, the number is never known to be current.
-func (in input) replicasOn(id int32) (held int64, known bool) {
+// replicasOn returns how many replicas a node held when the operator last observed Kafka. isCurrent reports that this number
+// can be relied on, which requires all of the following:
+//   - Sluice runs the cluster (related.Observed is set).
+//   - Kafka still answers the operator.
+//   - The broker's replicas were counted, or the node is not registered as a broker.
+func (in input) replicasOn(id int32) (count int64, isCurrent bool) {
 	observed := in.related.Facts()
 	if observed == nil {
 		return 0, false
 	}
 	b, registered := observed.Broker(id)
-	held, counted := b.ReplicaCount()
-	return held, in.related.Observed != nil && observed.UnobservedSince == nil && (counted || !registered)
+	count, counted := b.ReplicaCount()
+	return count, in.related.Observed != nil && observed.UnobservedSince == nil && (counted || !registered)
 }

@@ -14,7 +14,8 @@ var storageEphemeral = rule.Rule[input]{
 	Check: checkStorageEphemeral,
 }
 
-// checkStorageEphemeral returns a single finding for all disks, so that an update that adds another ephemeral disk gets no new warning.
+// checkStorageEphemeral warns about ephemeral storage. It returns a single finding for all disks, so that adding another
+// ephemeral disk to the pool causes no new warning.
 func checkStorageEphemeral(in input) []rule.Finding {
 	all := volumesOf(in.pool)
 	i := slices.IndexFunc(all, func(v volume) bool { return v.Type == apiv1.StorageEphemeral })

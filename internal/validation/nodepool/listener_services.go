@@ -17,33 +17,35 @@ var listenerServices = rule.Rule[input]{
 }
 
 // checkListenerServices warns if this change of a pool causes a new problem with the Services of the Kafka's external
-// listeners, for example a new broker whose load balancer lacks an annotation that the others have. If the pool and the Kafka
-// are validated from the same manifests, it returns nothing, because the Kafka then gets these warnings.
+// listeners. An example is a new broker whose load balancer lacks an annotation that the other load balancers have. If the pool
+// and the Kafka are validated from the same manifests (SameSource), the warnings are reported for the Kafka instead.
 func checkListenerServices(in input) []rule.Finding {
 	k := in.related.Kafka
 	if k == nil || in.related.PoolsUnclear || in.related.SameSource || in.pool == in.old {
 		return nil
 	}
-	changed := *in.pool
-	changed.Status = in.observed()
-	pools := in.related.PoolsWith(&changed)
-	now := kafka.CheckListenerServices(k, pools, &in.related)
-	if len(now) == 0 {
+	updatedPool := *in.pool
+	updatedPool.Status = in.poolStatus()
+	pools := in.related.PoolsWith(&updatedPool)
+	found := kafka.CheckListenerServices(k, pools, &in.related)
+	if len(found) == 0 {
 		return nil
 	}
 	path := field.NewPath("spec")
 	if in.old == nil || !ptr.Equal(in.old.Spec.Replicas, in.pool.Spec.Replicas) {
 		path = path.Child("replicas")
 	}
+	// Check again with the pools as they were before the change, and keep only the new findings. pools[0] is the validated
+	// pool.
 	if pools[0] = in.old; in.old == nil {
 		pools = pools[1:]
 	}
-	before := kafka.CheckListenerServices(k, pools, &in.related)
-	now = slices.DeleteFunc(now, func(f rule.Finding) bool {
-		return slices.ContainsFunc(before, func(b rule.Finding) bool { return b.Element == f.Element && b.Value == f.Value })
+	oldFindings := kafka.CheckListenerServices(k, pools, &in.related)
+	found = slices.DeleteFunc(found, func(f rule.Finding) bool {
+		return slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.Element == f.Element && b.Value == f.Value })
 	})
-	for i, f := range now {
-		now[i].Path, now[i].Message = path, fmt.Sprintf("%s of the Kafka: %s", f.Path, f.Message)
+	for i, f := range found {
+		found[i].Path, found[i].Message = path, fmt.Sprintf("%s of the Kafka: %s", f.Path, f.Message)
 	}
-	return now
+	return found
 }

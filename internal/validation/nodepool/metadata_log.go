@@ -19,31 +19,34 @@ var metadataLogMoves = rule.Rule[input]{
 	Check:          checkMetadataLogMoves,
 }
 
-// checkMetadataLogMoves refuses to move the metadata log to another volume. Kafka does not start if it finds the log outside of
-// metadata.log.dir (KafkaRaftServer.initializeLogDirs), and a controller without its log cannot vote.
+// checkMetadataLogMoves looks at the volumes on which the operator has observed the KRaft metadata log, and refuses two
+// changes:
+//   - Removing such a volume from a pool of controllers, because a controller without its log cannot vote.
+//   - Setting kraftMetadata on another volume, because Kafka does not start if it finds the log outside of metadata.log.dir
+//     (KafkaRaftServer.initializeLogDirs).
 func checkMetadataLogMoves(in input) []rule.Finding {
 	if in.old == nil || in.related.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
 		return nil
 	}
 	var found []rule.Finding
-	before, now := byKey(volumesOf(in.old)), volumesOf(in.pool)
+	oldVolumes, newVolumes := volumesByKey(volumesOf(in.old)), volumesOf(in.pool)
 	for _, id := range in.related.Observed.MetadataVolumes[in.pool.Name] {
 		key := "id " + strconv.FormatInt(id, 10)
-		_, was := before[key]
-		if i := slices.IndexFunc(now, func(v volume) bool { return v.key == key }); i < 0 {
-			if was && nodepool.IsController(in.old) {
+		_, existed := oldVolumes[key]
+		if i := slices.IndexFunc(newVolumes, func(v volume) bool { return v.key == key }); i < 0 {
+			if existed && nodepool.IsController(in.old) {
 				found = append(found, rule.Finding{
 					Severity: rule.Refuse, Path: storagePath().Child("volumes"), Element: key, Value: "without " + key,
 					Message: fmt.Sprintf("volume %d has the metadata log of controllers, which would be lost: put it back", id),
 				})
 			}
 			continue
-		} else if now[i].KraftMetadata != "" {
+		} else if newVolumes[i].KraftMetadata != "" {
 			continue
 		}
-		if i := slices.IndexFunc(now, func(v volume) bool { return v.KraftMetadata != "" }); i >= 0 {
+		if i := slices.IndexFunc(newVolumes, func(v volume) bool { return v.KraftMetadata != "" }); i >= 0 {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: now[i].path.Child("kraftMetadata"), Element: now[i].key, Value: now[i].KraftMetadata,
+				Severity: rule.Refuse, Path: newVolumes[i].path.Child("kraftMetadata"), Element: newVolumes[i].key, Value: newVolumes[i].KraftMetadata,
 				Message: fmt.Sprintf("the nodes have their metadata log on volume %d, and Kafka does not start if it moves: remove this field", id),
 			})
 		}

@@ -33,29 +33,31 @@ func checkNodeIDsUnreadable(in input) []rule.Finding {
 	return found
 }
 
-var removeNodeIDsUsed = rule.Rule[input]{
+var removeNodeIDsLeftOver = rule.Rule[input]{
 	Name:    "pool-remove-node-ids-used",
 	Summary: "`strimzi.io/remove-node-ids` is still set after an earlier scale-down, and its IDs match brokers that the next scale-down would remove.",
 	Needs:   rule.NeedsState,
-	Check:   checkRemoveNodeIDsUsed,
+	Check:   checkRemoveNodeIDsLeftOver,
 }
 
-// checkRemoveNodeIDsUsed warns if an update scales a pool down without changing the annotation strimzi.io/remove-node-ids, and
+// checkRemoveNodeIDsLeftOver warns if an update scales a pool down without changing the annotation strimzi.io/remove-node-ids, and
 // that annotation selects brokers to remove. It may be left over from an earlier scale-down.
-func checkRemoveNodeIDsUsed(in input) []rule.Finding {
+func checkRemoveNodeIDsLeftOver(in input) []rule.Finding {
 	text := in.pool.Annotations[apiv1.AnnotationRemoveNodeIDs]
-	remove, err := nodepool.ParseIDs(text)
+	annotatedIDs, err := nodepool.ParseIDs(text)
 	if err != nil || !in.scalesDown() || in.old.Annotations[apiv1.AnnotationRemoveNodeIDs] != text {
 		return nil
 	}
-	_, all := in.assignment()
-	chosen := slices.DeleteFunc(slices.Clone(all[in.pool.Name].Removed), func(id int32) bool { return !remove.Contains(id) })
-	if len(chosen) == 0 {
+	_, assignments := in.assignNodeIDs()
+	selectedIDs := slices.DeleteFunc(slices.Clone(assignments[in.pool.Name].Removed),
+		func(id int32) bool { return !annotatedIDs.Contains(id) })
+	if len(selectedIDs) == 0 {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(chosen, words.Few),
+		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(selectedIDs, words.Few),
 		Message: fmt.Sprintf("still set, and selects %s. Remove it after the scale-down: %s",
-			words.Brokers(chosen, words.Few), words.Kubectl("annotate", "kafkanodepool", []string{in.pool.Name}, in.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-")),
+			words.Brokers(selectedIDs, words.Few),
+			words.Kubectl("annotate", "kafkanodepool", []string{in.pool.Name}, in.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-")),
 	}}
 }

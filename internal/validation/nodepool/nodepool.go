@@ -17,7 +17,7 @@ type input struct {
 	pool, old *apiv1.KafkaNodePool
 	related   rule.Related
 	opts      rule.Options
-	removal   removal
+	removal   brokerRemoval
 }
 
 var rules = []rule.Rule[input]{
@@ -43,7 +43,7 @@ var rules = []rule.Rule[input]{
 	volumeHoldsReplicas,
 	metadataLogMoves,
 	scaleDown,
-	removeNodeIDsUsed,
+	removeNodeIDsLeftOver,
 	brokerRoleRemoved,
 	scaleDownNeverEnds,
 	scaleDownFillsDisks,
@@ -83,9 +83,9 @@ func Rules() []rule.Description {
 	return append(rule.Describe(rules, examples, apiv1.KindKafkaNodePool), rule.Describe(deletionRules, examples, apiv1.KindKafkaNodePool)...)
 }
 
-// observed returns the stored status in an update. For a new object, it returns the object's own status, which the API server
-// leaves empty.
-func (in input) observed() apiv1.KafkaNodePoolStatus {
+// poolStatus returns the status of the validated pool. In an update, that is the status of the stored pool. For a new pool, it
+// is the object's own status, which the API server leaves empty.
+func (in input) poolStatus() apiv1.KafkaNodePoolStatus {
 	if in.old != nil {
 		return in.old.Status
 	}

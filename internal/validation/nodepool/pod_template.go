@@ -11,6 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// The rules in this file check the pool's fields from which Sluice builds pods. They apply only if Kafka.HandedOver is true,
+// which means that Sluice runs the cluster instead of Strimzi.
+
 var fieldWithoutEffect = rule.Rule[input]{
 	Name:     "pool-field-without-effect",
 	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
@@ -60,7 +63,7 @@ func checkNodeTemplate(pool *apiv1.KafkaNodePool, k *apiv1.Kafka, opts rule.Opti
 	if !k.HandedOver() {
 		return nil
 	}
-	return warnIfEmpty(pool, kafka.NodeTemplate{
+	return onlyWarnIfZeroReplicas(pool, kafka.NodeTemplate{
 		KafkaTemplate: pool.Spec.Template, Path: field.NewPath("spec", "template"), DefaultImage: k.Spec.Kafka.Image == "", Options: opts,
 		Persistent: slices.ContainsFunc(volumesOf(pool), func(v volume) bool { return v.Type == apiv1.StoragePersistentClaim }),
 	}.Check())

@@ -16,25 +16,28 @@ var poolsRejected = rule.Rule[input]{
 }
 
 // checkPoolsRejected warns if this change of a pool makes Strimzi reject the running Kafka. It does not refuse, because a
-// matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests, the finding is reported for the
-// Kafka instead.
+// matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests (SameSource), the finding is
+// reported for the Kafka instead.
 func checkPoolsRejected(in input) []rule.Finding {
 	k := in.related.Kafka
+	// The rule needs a Kafka that Strimzi runs and has reconciled, and it needs to know all of that Kafka's pools.
 	if !rule.Settled(k) || k.HandedOver() || in.related.PoolsUnclear || in.related.SameSource {
 		return nil
 	}
 	pools := in.related.PoolsWith(in.pool)
-	now := kafka.CheckPools(k, pools)
-	if len(now) == 0 {
+	newFindings := kafka.CheckPools(k, pools)
+	if len(newFindings) == 0 {
 		return nil
 	}
+	// Check again with the pools as they were before the change, and keep only the new findings. pools[0] is the validated
+	// pool.
 	if pools[0] = in.old; in.old == nil {
 		pools = pools[1:]
 	}
-	before := kafka.CheckPools(k, pools)
+	oldFindings := kafka.CheckPools(k, pools)
 	var found []rule.Finding
-	for _, f := range now {
-		if !slices.ContainsFunc(before, func(b rule.Finding) bool { return b.Element == f.Element }) {
+	for _, f := range newFindings {
+		if !slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.Element == f.Element }) {
 			found = append(found, rule.Finding{
 				Path: field.NewPath("spec"), Element: f.Element, Value: f.Value,
 				Message: fmt.Sprintf("Strimzi will reject Kafka %s: %s: %s", k.Name, f.Path, f.Message),

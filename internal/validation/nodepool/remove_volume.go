@@ -11,28 +11,32 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// removedVolumes returns the JBOD volumes that this update removes, and how many stay. A change
-// of the storage type is refused by another rule.
-func (in input) removedVolumes() (removed []volume, stay int) {
+// This file has the rules for an update that removes JBOD volumes. They use the replica counts that the operator last observed
+// in Kafka, which related.Facts returns. The counts come from related.Observed if Sluice runs the cluster, and from
+// related.Monitored if Strimzi runs it.
+
+// removedVolumes returns the JBOD volumes that this update removes, and the number of volumes that it keeps. It returns nothing
+// if the storage type changes, which another rule refuses.
+func (in input) removedVolumes() (removed []volume, keptCount int) {
 	if in.old == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
 		return nil, 0
 	}
-	now := byKey(volumesOf(in.pool))
+	newVolumes := volumesByKey(volumesOf(in.pool))
 	for _, v := range volumesOf(in.old) {
-		if _, stays := now[v.key]; stays {
-			stay++
+		if _, stays := newVolumes[v.key]; stays {
+			keptCount++
 		} else if v.key != "" {
 			removed = append(removed, v)
 		}
 	}
-	return removed, stay
+	return removed, keptCount
 }
 
-// volumesUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are known, or if
-// the pool has no nodes. A pool from a manifest file has no status that lists its nodes, so it is assumed to have nodes if
-// spec.replicas is above 0.
-func (in input) volumesUnknown() string {
-	ids, observed := nodepool.ValidIDs(in.observed().NodeIDs), in.related.Facts()
+// whyVolumeContentsUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are
+// known, or if the pool has no nodes. A pool from a manifest file has no status that lists its nodes, so it is assumed to have
+// nodes if spec.replicas is above 0.
+func (in input) whyVolumeContentsUnknown() string {
+	ids, observed := nodepool.ValidIDs(in.poolStatus().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
 	switch {
 	case len(ids) == 0 && (replicas == 0 || in.related.Observed != nil):
@@ -40,7 +44,7 @@ func (in input) volumesUnknown() string {
 	case observed == nil:
 		return "Sluice has not observed this cluster"
 	case observed.UnobservedSince != nil:
-		return unansweredSince(observed)
+		return describeKafkaUnreachable(observed)
 	case len(ids) == 0:
 		return "the pool does not list its nodes"
 	}
@@ -52,11 +56,11 @@ func (in input) volumesUnknown() string {
 	return ""
 }
 
-// mayFillUnnoticed reports whether a volume that was observed to be empty could get new replicas and still be removed. This is
-// the case in a cluster that Strimzi runs, because Strimzi does not check the volume before it removes it. Sluice's cluster
+// mayRefillBeforeRemoval reports whether a volume that was observed to be empty could get new replicas and still be removed.
+// That can happen in a cluster that Strimzi runs, because Strimzi does not check a volume before removing it. Sluice's cluster
 // controller checks again, and waits until the volume is empty.
-func (in input) mayFillUnnoticed() bool {
-	return in.related.Monitored != nil && len(in.observed().NodeIDs) > 0
+func (in input) mayRefillBeforeRemoval() bool {
+	return in.related.Monitored != nil && len(in.poolStatus().NodeIDs) > 0
 }
 
 var volumesReplaced = rule.Rule[input]{
@@ -71,8 +75,9 @@ var volumesReplaced = rule.Rule[input]{
 // checkVolumesReplaced refuses an update that keeps none of the volume IDs. A PVC's name contains its volume ID, and Strimzi adds
 // and removes volumes without any check (StorageDiff).
 func checkVolumesReplaced(in input) []rule.Finding {
-	removed, stay := in.removedVolumes()
-	if len(removed) == 0 || stay > 0 || len(in.pool.Spec.Storage.Volumes) == 0 || in.volumesUnknown() == "" && !in.mayFillUnnoticed() {
+	removed, keptCount := in.removedVolumes()
+	if len(removed) == 0 || keptCount > 0 || len(in.pool.Spec.Storage.Volumes) == 0 ||
+		in.whyVolumeContentsUnknown() == "" && !in.mayRefillBeforeRemoval() {
 		return nil
 	}
 	return []rule.Finding{{
@@ -97,21 +102,22 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 	if len(removed) == 0 {
 		return nil
 	}
-	holding, unknown := in.holding(), in.volumesUnknown()
+	contents, whyUnknown := in.contentsByVolumeID(), in.whyVolumeContentsUnknown()
 	var found []rule.Finding
 	for _, v := range removed {
 		f := rule.Finding{Path: storagePath().Child("volumes"), Element: v.key, Value: "without " + v.key}
-		switch h := holding[v.id]; {
-		case h.replicas > 0:
+		switch content := contents[v.id]; {
+		case content.replicas > 0:
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
-				v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers, words.Few), in.howToEmpty())
+				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.Few), in.describeHowToEmptyVolume())
 		case in.related.Observed == nil && in.hasControllerMetadata(v):
 			f.Message = fmt.Sprintf("volume %d has the metadata log of controllers, which would be lost with any replicas on it: "+
 				"put it back, unless it is empty and each controller can fetch the log from a healthy quorum of others", v.id)
-		case unknown != "":
-			f.Message = fmt.Sprintf("data on volume %d would be lost, and it is not known whether it has any, because %s: put it back unless you have emptied it", v.id, unknown)
-		case in.mayFillUnnoticed():
+		case whyUnknown != "":
+			f.Message = fmt.Sprintf("data on volume %d would be lost, and it is not known whether it has any, because %s: put it back unless you have emptied it",
+				v.id, whyUnknown)
+		case in.mayRefillBeforeRemoval():
 			f.Message = fmt.Sprintf("volume %d was empty when Sluice last looked, but new replicas on it would be lost: "+
 				"create no topics or partitions, and move no replicas, until Strimzi has restarted the pool's brokers", v.id)
 		default:
@@ -122,7 +128,7 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 	return found
 }
 
-func (in input) howToEmpty() string {
+func (in input) describeHowToEmptyVolume() string {
 	if in.related.Monitored != nil {
 		return "sluice rebalance --remove-disks (docs/guides/other-disks.md); Sluice notices that within a minute or two"
 	}
@@ -132,32 +138,32 @@ func (in input) howToEmpty() string {
 // hasControllerMetadata reports whether Strimzi keeps the metadata log of controllers on a volume. In clusters that Sluice
 // runs, the rule metadataLogMoves protects that volume instead.
 func (in input) hasControllerMetadata(v volume) bool {
-	return len(in.observed().NodeIDs) > 0 && nodepool.HasControllers(in.old) &&
+	return len(in.poolStatus().NodeIDs) > 0 && nodepool.HasControllers(in.old) &&
 		slices.ContainsFunc(brokerconfig.Volumes(in.old, nodepool.Node{}), func(old brokerconfig.Volume) bool { return old.Metadata && old.ID == v.id })
 }
 
-// held describes the replicas on one volume ID across the pool's brokers.
-type held struct {
+// volumeContent describes the replicas on one volume ID across the pool's brokers.
+type volumeContent struct {
 	brokers  []int32
 	replicas int64
 }
 
-// holding returns the replicas that the pool's brokers hold, by volume ID.
-func (in input) holding() map[int64]held {
+// contentsByVolumeID returns the replicas that the pool's brokers hold, by volume ID.
+func (in input) contentsByVolumeID() map[int64]volumeContent {
 	observed := in.related.Facts()
 	if observed == nil {
 		return nil
 	}
-	ours := map[int32]bool{}
-	for _, id := range nodepool.ValidIDs(in.observed().NodeIDs) {
-		ours[id] = true
+	inPool := map[int32]bool{}
+	for _, id := range nodepool.ValidIDs(in.poolStatus().NodeIDs) {
+		inPool[id] = true
 	}
-	all := map[int64]held{}
+	all := map[int64]volumeContent{}
 	for _, b := range observed.Brokers {
 		for _, v := range b.Volumes {
-			if ours[b.ID] && v.Replicas > 0 {
-				h := all[v.ID]
-				all[v.ID] = held{append(h.brokers, b.ID), h.replicas + v.Replicas}
+			if inPool[b.ID] && v.Replicas > 0 {
+				sum := all[v.ID]
+				all[v.ID] = volumeContent{append(sum.brokers, b.ID), sum.replicas + v.Replicas}
 			}
 		}
 	}

@@ -18,8 +18,8 @@ var replicationFactor = rule.Rule[input]{
 }
 
 // checkReplicationFactor reports each replication factor or minimum ISR size in the Kafka's broker configs that exceeds the
-// number of brokers in all pools. An update of a pool gets these findings only if it lowers the number of brokers. Otherwise,
-// the update did not cause the fault, which is reported when the Kafka is validated.
+// number of brokers in all pools. An update of a pool gets these findings only if it lowers the number of brokers. Any other
+// update cannot have caused the fault, so the fault is left to the validation of the Kafka.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
 	if k == nil || in.related.PoolsUnclear {

@@ -54,18 +54,17 @@ var brokerRoleRemoved = rule.Rule[input]{
 // checkBrokerRoleRemoved warns if an update removes the broker role from a pool. If the pool's status lists its nodes, the
 // warning names them and says what happens to their replicas.
 func checkBrokerRoleRemoved(in input) []rule.Finding {
-	if !in.losesRole() {
+	if !in.losesBrokerRole() {
 		return nil
 	}
-	// The warning from atRemoval points at the field that removes the brokers, here spec.roles. It has no message yet.
-	f := in.atRemoval()
+	f := in.newRemovalWarning()
 	f.Message = "the pool's nodes would stop being brokers"
-	// leave builds a message such as "broker 3 would stop being a broker; it holds 12 replicas, which have to move first".
-	switch ids := nodepool.ValidIDs(in.observed().NodeIDs); {
+	// A full message reads "broker 3 would stop being a broker; it holds 12 replicas, which have to move first".
+	switch ids := nodepool.ValidIDs(in.poolStatus().NodeIDs); {
 	case len(ids) == 1:
-		f.Message = in.leave(ids, "stop being a broker")
+		f.Message = in.describeBrokerRemoval(ids, "stop being a broker")
 	case len(ids) > 1:
-		f.Message = in.leave(ids, "stop being brokers")
+		f.Message = in.describeBrokerRemoval(ids, "stop being brokers")
 	}
 	return []rule.Finding{f}
 }

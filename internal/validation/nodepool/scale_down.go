@@ -17,15 +17,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// assignment returns all known pools of the cluster, and the node IDs that each pool has after this update.
-func (in input) assignment() (pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) {
+// This file has the rules for an update that removes brokers, either by lowering spec.replicas or by removing the broker role.
+// The rules use the cluster's "facts": the brokers, replica counts and sizes that the operator last observed in Kafka.
+// related.Facts returns them for any cluster, whereas related.Observed is set only if Sluice runs the cluster.
+
+// assignNodeIDs returns all known pools of the cluster, and the node IDs that each pool has after this update.
+func (in input) assignNodeIDs() (pools []*apiv1.KafkaNodePool, idsByPool map[string]nodepool.Assignment) {
 	validated := in.pool.DeepCopy()
-	validated.Status = in.observed()
+	validated.Status = in.poolStatus()
 	pools = in.related.PoolsWith(validated)
-	was := func(p *apiv1.KafkaNodePool) bool {
+	hasBrokersNow := func(p *apiv1.KafkaNodePool) bool {
 		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.wasBroker()
 	}
-	return pools, in.related.Assign(pools, was)
+	return pools, in.related.Assign(pools, hasBrokersNow)
 }
 
 // scalesDown reports whether this update lowers the number of brokers of the pool.
@@ -33,13 +37,13 @@ func (in input) scalesDown() bool {
 	if !in.wasBroker() || !nodepool.IsBroker(in.pool) {
 		return false
 	}
-	was, ok1 := nodepool.DesiredReplicas(in.old)
-	now, ok2 := nodepool.DesiredReplicas(in.pool)
-	return ok1 && ok2 && now < was
+	oldCount, ok1 := nodepool.DesiredReplicas(in.old)
+	newCount, ok2 := nodepool.DesiredReplicas(in.pool)
+	return ok1 && ok2 && newCount < oldCount
 }
 
-// losesRole reports whether this update takes the broker role away.
-func (in input) losesRole() bool {
+// losesBrokerRole reports whether this update takes the broker role away.
+func (in input) losesBrokerRole() bool {
 	return in.wasBroker() && len(in.pool.Spec.Roles) > 0 && !nodepool.IsBroker(in.pool)
 }
 
@@ -55,62 +59,63 @@ func checkScaleDown(in input) []rule.Finding {
 	if !in.scalesDown() {
 		return nil
 	}
-	f := in.atRemoval()
-	if len(in.observed().NodeIDs) == 0 {
-		was, _ := nodepool.DesiredReplicas(in.old)
-		now, _ := nodepool.DesiredReplicas(in.pool)
-		f.Message = fmt.Sprintf("%s would be removed; it is not known which, and what they hold", words.Count(was-now, "broker"))
+	f := in.newRemovalWarning()
+	if len(in.poolStatus().NodeIDs) == 0 {
+		oldCount, _ := nodepool.DesiredReplicas(in.old)
+		newCount, _ := nodepool.DesiredReplicas(in.pool)
+		f.Message = fmt.Sprintf("%s would be removed; it is not known which, and what they hold",
+			words.Count(oldCount-newCount, "broker"))
 		return []rule.Finding{f}
 	}
-	if len(in.removal.leaving) == 0 {
+	if len(in.removal.removedNodeIDs) == 0 {
 		return nil
 	}
-	f.Message = in.leave(in.removal.leaving, "leave the cluster")
+	f.Message = in.describeBrokerRemoval(in.removal.removedNodeIDs, "leave the cluster")
 	return []rule.Finding{f}
 }
 
-// leave returns the text of the warning about brokers that leave the cluster or lose their role, including what happens to
-// their replicas. what completes the words "broker 3 would", as in "leave the cluster".
-func (in input) leave(ids []int32, what string) string {
-	text, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they do so once they are known to hold no replicas"
+// describeBrokerRemoval returns the text of the warning about brokers that leave the cluster or lose their role, including what
+// happens to their replicas. action follows the words "broker 3 would", as in "leave the cluster".
+func (in input) describeBrokerRemoval(ids []int32, action string) string {
+	text, onceEmpty := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), action), "they do so once they are known to hold no replicas"
 	if len(ids) == 1 {
-		once = "it does so once it is known to hold no replicas"
+		onceEmpty = "it does so once it is known to hold no replicas"
 	}
-	holdings, replicas, known := in.describeHoldings(ids)
-	outcome := outcomeBesideStrimzi(in.related.Kafka, len(ids))
+	replicasText, replicas, known := in.describeReplicasOn(ids)
+	drainText := describeDrainInStrimziCluster(in.related.Kafka, len(ids))
 	switch {
-	case outcome != "" && replicas == 0:
-		return text + outcome
-	case outcome != "":
-		return text + holdings + "; " + outcome + in.describeCost()
+	case drainText != "" && replicas == 0:
+		return text + drainText
+	case drainText != "":
+		return text + replicasText + "; " + drainText + in.describeDrainCost()
 	case !known:
-		return text + holdings
-	case replicas == 0 && skipsCheck(in.related.Kafka):
+		return text + replicasText
+	case replicas == 0 && skipsScaleDownCheck(in.related.Kafka):
 		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	case replicas == 0:
 		// The message does not call the brokers empty, because the replica counts may be minutes old, and topics may have been
 		// created since then.
-		return text + once
-	case skipsCheck(in.related.Kafka):
-		return text + holdings + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
+		return text + onceEmpty
+	case skipsScaleDownCheck(in.related.Kafka):
+		return text + replicasText + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	}
-	return text + holdings + ", which have to move first" + in.describeCost()
+	return text + replicasText + ", which have to move first" + in.describeDrainCost()
 }
 
-// describeHoldings says how many replicas and bytes some brokers hold, or why that is not known.
-func (in input) describeHoldings(ids []int32) (text string, replicas int64, known bool) {
-	hold, observed := "they hold", in.related.Facts()
+// describeReplicasOn says how many replicas and bytes some brokers hold, or why that is not known.
+func (in input) describeReplicasOn(ids []int32) (text string, replicas int64, known bool) {
+	theyHold, observed := "they hold", in.related.Facts()
 	if len(ids) == 1 {
-		hold = "it holds"
+		theyHold = "it holds"
 	}
 	switch {
 	case observed == nil:
-		return "it is not known how many replicas " + hold, 0, false
+		return "it is not known how many replicas " + theyHold, 0, false
 	case observed.UnobservedSince != nil:
-		return "it is not known how many replicas " + hold + ", because " + unansweredSince(observed), 0, false
+		return "it is not known how many replicas " + theyHold + ", because " + describeKafkaUnreachable(observed), 0, false
 	}
 	var bytes int64
-	sized := true
+	sizesKnown := true
 	for _, id := range ids {
 		b, _ := observed.Broker(id)
 		n, ok := b.ReplicaCount()
@@ -119,32 +124,32 @@ func (in input) describeHoldings(ids []int32) (text string, replicas int64, know
 		}
 		replicas += n
 		size, ok := b.Bytes()
-		bytes, sized = bytes+size, sized && ok
+		bytes, sizesKnown = bytes+size, sizesKnown && ok
 	}
-	text = hold + " " + words.LargeCount(replicas, "replica")
-	if sized {
+	text = theyHold + " " + words.LargeCount(replicas, "replica")
+	if sizesKnown {
 		text += " of " + words.Size(bytes)
 	}
 	return text, replicas, true
 }
 
-// outcomeBesideStrimzi returns the part of a warning that says whether Sluice moves the replicas off the leaving brokers of a
-// cluster that Strimzi runs. It returns an empty string if the Kafka does not ask Sluice for that, or leaves the moves to
-// Cruise Control.
-func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
+// describeDrainInStrimziCluster returns the part of a warning that says whether Sluice moves the replicas off the leaving
+// brokers. It is for clusters that Strimzi runs and whose Kafka asks Sluice to move replicas. It returns an empty string for
+// all other clusters, and if Cruise Control moves the replicas.
+func describeDrainInStrimziCluster(k *apiv1.Kafka, brokerCount int) string {
 	policy := moves.PolicyOf(k)
 	if k == nil || policy.Owner() != moves.SluiceBesideStrimzi {
 		return ""
 	}
 	them := "them"
-	if brokers == 1 {
+	if brokerCount == 1 {
 		them = "it"
 	}
 	blocker := policy.Draining()
 	switch {
 	case blocker.Cause == moves.OtherEngine:
 		return ""
-	case skipsCheck(k):
+	case skipsScaleDownCheck(k):
 		return fmt.Sprintf("Strimzi does not wait for Sluice to empty %s, so replicas can be lost: remove %s from the Kafka", them, apiv1.AnnotationSkipScaleDownCheck)
 	case blocker.Blocks():
 		return blocker.Explain("Sluice cannot empty " + them)
@@ -152,15 +157,16 @@ func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
 	return "Sluice empties " + them + " first"
 }
 
-// unansweredSince returns the part of a message that says since when Kafka has not answered the operator. The state that the
-// operator has published, such as the replica counts, may be outdated since then.
-func unansweredSince(observed *facts.Cluster) string {
+// describeKafkaUnreachable returns the part of a message that says since when Kafka has not answered the operator. The observed
+// replica counts and sizes may have changed since then.
+func describeKafkaUnreachable(observed *facts.Cluster) string {
 	return "Kafka has not answered since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
 }
 
-// skipsCheck reports whether the Kafka allows its operator to remove brokers that still hold replicas. Strimzi ignores the case
-// of the annotation's value (booleanAnnotation in its Annotations.java).
-func skipsCheck(k *apiv1.Kafka) bool {
+// skipsScaleDownCheck reports whether the Kafka allows its operator to remove brokers that still hold replicas. If Sluice runs
+// the cluster (HandedOver), the annotation must be exactly "true". Strimzi also accepts other capitalizations, such as "True"
+// (booleanAnnotation in its Annotations.java).
+func skipsScaleDownCheck(k *apiv1.Kafka) bool {
 	if k == nil {
 		return false
 	}
@@ -180,37 +186,40 @@ var scaleDownNeverEnds = rule.Rule[input]{
 // replicas of one partition, so the last replicas would have nowhere to go.
 func checkScaleDownNeverEnds(in input) []rule.Finding {
 	observed, k := in.related.Facts(), in.related.Kafka
-	if k == nil || observed == nil || observed.HighestFactor == nil || skipsCheck(k) || !in.removesBrokers() {
+	if k == nil || observed == nil || observed.HighestFactor == nil || skipsScaleDownCheck(k) || !in.removesBrokers() {
 		return nil
 	}
-	remain, highest := in.remaining(), observed.HighestFactor
-	if remain >= highest.Factor {
+	remaining, highest := in.countRemainingBrokers(), observed.HighestFactor
+	if remaining >= highest.Factor {
 		return nil
 	}
-	f := in.atRemoval()
+	f := in.newRemovalWarning()
 	f.Severity, f.Element = rule.Refuse, highest.Topic
 	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
-		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor", words.Count(remain, "broker"), words.Quote(highest.Topic), highest.Factor)
-	if now, _ := nodepool.DesiredReplicas(in.pool); in.related.Observed == nil && (now == 0 || in.losesRole()) {
+		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor",
+		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor)
+	// In a Strimzi cluster, only warn if the pool loses all its brokers, because a pool that replaces it may be applied next.
+	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.Observed == nil && (newCount == 0 || in.losesBrokerRole()) {
 		f.Severity = rule.Warn
 	}
 	return []rule.Finding{f}
 }
 
-func (in input) removesBrokers() bool { return in.scalesDown() || in.losesRole() }
+func (in input) removesBrokers() bool { return in.scalesDown() || in.losesBrokerRole() }
 
-// atRemoval returns a warning without a message that points at the field that removes the brokers. That field is spec.roles if
-// the pool loses the broker role, and otherwise spec.replicas.
-func (in input) atRemoval() rule.Finding {
-	if in.losesRole() {
+// newRemovalWarning returns a warning whose message the caller fills in. Its path is the field that removes the brokers:
+// spec.roles if the pool loses the broker role, and otherwise spec.replicas.
+func (in input) newRemovalWarning() rule.Finding {
+	if in.losesBrokerRole() {
 		return rule.Finding{Path: field.NewPath("spec", "roles"), Value: strings.Join(in.pool.Spec.Roles, ",")}
 	}
-	now, _ := nodepool.DesiredReplicas(in.pool)
-	return rule.Finding{Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10)}
+	newCount, _ := nodepool.DesiredReplicas(in.pool)
+	return rule.Finding{Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(newCount, 10)}
 }
 
-// remaining counts the existing and new brokers that remain after the update. A broker whose pool is unknown counts as remaining.
-func (in input) remaining() int64 {
+// countRemainingBrokers counts the existing and new brokers that remain after the update. A broker whose pool is unknown counts
+// as remaining.
+func (in input) countRemainingBrokers() int64 {
 	drain := in.removal.drain
 	count := len(drain.NewDisks)
 	for _, b := range in.related.Facts().Brokers {

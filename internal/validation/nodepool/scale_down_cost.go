@@ -19,29 +19,33 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// removal is what several rules need to know about an update that removes brokers.
-type removal struct {
-	// leaving are the nodes that the validated pool loses.
-	leaving []int32
-	// drain describes the brokers that leave and join the whole cluster. It is set if the operator has published the cluster's
-	// observed state (package facts). destinations are the groups of remaining brokers, such as those of one rack, that would
-	// receive the replicas. They are set only if that state is current and shows that data has to move.
-	drain        facts.Drain
+// This file estimates the cost of a drain, which moves all replicas off the brokers that a scale-down removes: how long the
+// drain takes, and how full the remaining disks become. The estimates use the cluster's "facts", which are the brokers and disk
+// sizes that the operator last observed in Kafka.
+
+// brokerRemoval is what several rules need to know about an update that removes brokers.
+type brokerRemoval struct {
+	// removedNodeIDs are the nodes that the validated pool loses.
+	removedNodeIDs []int32
+	// drain describes the brokers that leave and join the whole cluster. It is empty if the cluster has no facts.
+	drain facts.Drain
+	// destinations are the groups of remaining brokers that would receive the replicas: first the whole cluster, and then
+	// single racks. They are set only if the facts are current and show that data has to move.
 	destinations []facts.Destination
 }
 
-func (in input) findRemoval() (r removal) {
+func (in input) findRemoval() (r brokerRemoval) {
 	if !in.removesBrokers() {
 		return r
 	}
-	pools, assignments := in.assignment()
-	r.leaving = assignments[in.pool.Name].Removed
+	pools, assignments := in.assignNodeIDs()
+	r.removedNodeIDs = assignments[in.pool.Name].Removed
 	observed, k := in.related.Facts(), in.related.Kafka
 	if k == nil || observed == nil {
 		return r
 	}
-	r.drain = in.drainOf(pools, assignments)
-	if observed.UnobservedSince == nil && !skipsCheck(k) {
+	r.drain = in.clusterDrain(pools, assignments)
+	if observed.UnobservedSince == nil && !skipsScaleDownCheck(k) {
 		if all := observed.Destinations(r.drain); len(all) > 0 && all[0].Incoming > 0 {
 			r.destinations = all
 		}
@@ -49,8 +53,8 @@ func (in input) findRemoval() (r removal) {
 	return r
 }
 
-// drainOf returns the brokers that leave and join in all pools, because a single drain handles the whole cluster.
-func (in input) drainOf(pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) facts.Drain {
+// clusterDrain returns the brokers that leave and join in all pools, because a single drain handles the whole cluster.
+func (in input) clusterDrain(pools []*apiv1.KafkaNodePool, assignments map[string]nodepool.Assignment) facts.Drain {
 	drain := facts.Drain{Leaving: map[int32]bool{}, NewDisks: map[int32]int64{}, DiskLimit: 1}
 	if policy := moves.PolicyOf(in.related.Kafka); !policy.UsesCruiseControl() {
 		limit, _ := policy.DiskLimit()
@@ -58,7 +62,7 @@ func (in input) drainOf(pools []*apiv1.KafkaNodePool, all map[string]nodepool.As
 	}
 	registered := in.related.Facts().IDs()
 	for _, p := range pools {
-		a := all[p.Name]
+		a := assignments[p.Name]
 		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {
 			drain.Leaving[id] = true
 		}
@@ -87,31 +91,32 @@ func requestedCapacity(p *apiv1.KafkaNodePool) (bytes int64) {
 	return bytes
 }
 
-// describeCost returns the end of a scale-down warning, which says how long moving the replicas takes at least, and how full
-// the remaining disks become. It omits the disks if they would exceed the disk limit, because the rule scaleDownFillsDisks then
-// has its own warning.
-func (in input) describeCost() (text string) {
+// describeDrainCost returns the end of a scale-down warning, which gives the minimum duration of the drain, and how full the
+// remaining disks become. It leaves out the disks if they would be fuller than sluice.dev/disk-limit allows, because the rule
+// scaleDownFillsDisks then has its own warning.
+func (in input) describeDrainCost() (text string) {
 	destinations, limit := in.removal.destinations, in.removal.drain.DiskLimit
 	if len(destinations) == 0 {
 		return ""
 	}
-	if least, rate := in.leastTime(destinations); least > 0 {
-		text = fmt.Sprintf("; that takes at least %s at %s/s per broker", words.Milliseconds(least.Milliseconds()), words.Size(rate))
+	if minDuration, rate := in.minDrainDuration(destinations); minDuration > 0 {
+		text = fmt.Sprintf("; that takes at least %s at %s/s per broker",
+			words.Milliseconds(minDuration.Milliseconds()), words.Size(rate))
 	}
-	fullest, found := fullestOf(destinations)
+	fullest, found := fullestDestination(destinations)
 	switch unmeasured := destinations[0].Unmeasured; {
 	case found && fullest.Usage() > limit:
 	case len(unmeasured) > 0:
 		text += "; the free space of " + words.Brokers(unmeasured, words.Few) + " is not known"
 	default:
-		text += fmt.Sprintf("; %s would be %.0f%% full", disksOf(fullest), 100*fullest.Usage())
+		text += fmt.Sprintf("; %s would be %.0f%% full", describeDisks(fullest), 100*fullest.Usage())
 	}
 	return text
 }
 
-// leastTime returns the minimum duration of the drain, and the copy rate per broker in bytes per second. Both are zero if it is
-// unknown who moves the replicas, or how fast.
-func (in input) leastTime(destinations []facts.Destination) (least time.Duration, rate int64) {
+// minDrainDuration returns the minimum duration of the drain, and the copy rate per broker in bytes per second. Both are zero
+// if it is unknown who moves the replicas, or how fast.
+func (in input) minDrainDuration(destinations []facts.Destination) (minDuration time.Duration, rate int64) {
 	policy := moves.PolicyOf(in.related.Kafka)
 	var throttle int64
 	switch {
@@ -121,6 +126,7 @@ func (in input) leastTime(destinations []facts.Destination) (least time.Duration
 	case in.related.DrainTemplate != nil:
 		throttle = in.related.DrainTemplate.Spec.ReplicationThrottle
 	}
+	// There is no estimate if Cruise Control moves the replicas without a known throttle, or if Sluice may not move them.
 	if policy.UsesCruiseControl() && throttle <= 0 || !policy.UsesCruiseControl() && policy.Draining().Blocks() {
 		return 0, 0
 	}
@@ -128,18 +134,19 @@ func (in input) leastTime(destinations []facts.Destination) (least time.Duration
 		if !d.Estimated {
 			var needed time.Duration
 			needed, rate = executor.LeastCopyTime(d.Incoming, d.Brokers, throttle)
-			least = max(least, needed)
+			minDuration = max(minDuration, needed)
 		}
 	}
-	if least > 10*time.Minute {
-		least = least.Truncate(time.Minute)
+	if minDuration > 10*time.Minute {
+		minDuration = minDuration.Truncate(time.Minute)
 	}
-	return least, rate
+	return minDuration, rate
 }
 
-// fullestOf returns the destination that would be fullest, and prefers one that certainly overflows. It skips destinations with
-// unmeasured disks.
-func fullestOf(destinations []facts.Destination) (fullest facts.Destination, found bool) {
+// fullestDestination returns the destination whose disks would be fullest after the drain. A destination where the data
+// certainly does not fit (Overflows) wins over any destination where it may fit. Destinations with a disk of unknown capacity
+// are skipped.
+func fullestDestination(destinations []facts.Destination) (fullest facts.Destination, found bool) {
 	for _, d := range destinations {
 		switch {
 		case len(d.Unmeasured) > 0, found && fullest.Overflows() && !d.Overflows():
@@ -150,7 +157,7 @@ func fullestOf(destinations []facts.Destination) (fullest facts.Destination, fou
 	return fullest, found
 }
 
-func disksOf(d facts.Destination) string {
+func describeDisks(d facts.Destination) string {
 	if d.Rack == "" {
 		return "the remaining disks"
 	}
@@ -167,7 +174,7 @@ var scaleDownFillsDisks = rule.Rule[input]{
 
 func checkScaleDownFillsDisks(in input) []rule.Finding {
 	limit := in.removal.drain.DiskLimit
-	fullest, found := fullestOf(in.removal.destinations)
+	fullest, found := fullestDestination(in.removal.destinations)
 	if !found || fullest.Usage() <= limit {
 		return nil
 	}
@@ -175,8 +182,8 @@ func checkScaleDownFillsDisks(in input) []rule.Finding {
 	if fullest.Overflows() {
 		verdict = "does not fit"
 	}
-	f := in.atRemoval()
-	f.Message = fmt.Sprintf("the data %s: %s would be %.0f%% full", verdict, disksOf(fullest), 100*fullest.Usage())
+	f := in.newRemovalWarning()
+	f.Message = fmt.Sprintf("the data %s: %s would be %.0f%% full", verdict, describeDisks(fullest), 100*fullest.Usage())
 	if limit < 1 {
 		f.Message += fmt.Sprintf(", and the drain stops at %.3g%% (%s)", 100*limit, apiv1.AnnotationDiskLimit)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// volume is one disk of every node of a pool: a JBOD volume, or the whole
-// storage.
+// volume is a disk that each node of a pool has: one entry of spec.storage.volumes with JBOD, and otherwise spec.storage
+// itself.
 type volume struct {
 	path *field.Path
 	// key identifies the volume within its pool. It is "id N" for a JBOD volume, empty for a JBOD volume without an ID, and
@@ -45,8 +45,9 @@ func volumesOf(p *apiv1.KafkaNodePool) []volume {
 	return all
 }
 
-// byKey indexes volumes by their key. It skips volumes without a key, and keeps the first of several volumes with the same key.
-func byKey(all []volume) map[string]volume {
+// volumesByKey indexes volumes by their key. It skips volumes without a key, and keeps the first of several volumes with the
+// same key.
+func volumesByKey(all []volume) map[string]volume {
 	m := make(map[string]volume, len(all))
 	for _, v := range all {
 		if _, dup := m[v.key]; !dup && v.key != "" {
@@ -151,32 +152,32 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 	if in.old == nil {
 		return nil
 	}
-	was, now := storageType(in.old), storageType(in.pool)
+	oldType, newType := storageType(in.old), storageType(in.pool)
 	switch {
-	case was == "" || was == now:
+	case oldType == "" || oldType == newType:
 	case in.pool.Spec.Storage == nil:
 		return []rule.Finding{{Severity: rule.Refuse, Path: storagePath(), Message: "cannot be removed, because the nodes have their data on it: put it back"}}
 	default:
-		return []rule.Finding{in.typeChanged(storagePath(), "", was, now)}
+		return []rule.Finding{in.refuseTypeChange(storagePath(), "", oldType, newType)}
 	}
 	var found []rule.Finding
-	before := byKey(volumesOf(in.old))
+	oldVolumes := volumesByKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
-		if old, ok := before[v.key]; ok && old.Type != v.Type && old.Type != "" {
-			found = append(found, in.typeChanged(v.path, v.key, old.Type, v.Type))
+		if old, ok := oldVolumes[v.key]; ok && old.Type != v.Type && old.Type != "" {
+			found = append(found, in.refuseTypeChange(v.path, v.key, old.Type, v.Type))
 		}
 	}
 	return found
 }
 
-// typeChanged returns the refusal of a changed storage type. Removing the type is refused too, because the next update could then
-// set any type.
-func (in input) typeChanged(storage *field.Path, element, was, now string) rule.Finding {
-	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: now}
+// refuseTypeChange returns the refusal of a changed storage type. Removing the type is refused too, because the next update
+// could then set any type.
+func (in input) refuseTypeChange(storage *field.Path, element, oldType, newType string) rule.Finding {
+	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: newType}
 	f.Message = fmt.Sprintf("the storage type cannot change from %s to %s, because the data would not move along: "+
-		"set it back; %s", was, now, nodepool.AdviceForOtherDisks(in.old))
-	if now == "" {
-		f.Message = "the storage type cannot be removed: set it back to " + was
+		"set it back; %s", oldType, newType, nodepool.AdviceForOtherDisks(in.old))
+	if newType == "" {
+		f.Message = "the storage type cannot be removed: set it back to " + oldType
 	}
 	return f
 }
@@ -195,15 +196,15 @@ func checkStorageShrinks(in input) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	before := byKey(volumesOf(in.old))
+	oldVolumes := volumesByKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
-		old, ok := before[v.key]
+		old, ok := oldVolumes[v.key]
 		if !ok || v.Type != apiv1.StoragePersistentClaim || old.Type != v.Type {
 			continue
 		}
-		was, err1 := resource.ParseQuantity(old.Size)
-		now, err2 := resource.ParseQuantity(v.Size)
-		if err1 != nil || err2 != nil || now.Cmp(was) >= 0 {
+		oldSize, err1 := resource.ParseQuantity(old.Size)
+		newSize, err2 := resource.ParseQuantity(v.Size)
+		if err1 != nil || err2 != nil || newSize.Cmp(oldSize) >= 0 {
 			continue
 		}
 		found = append(found, rule.Finding{
@@ -234,9 +235,9 @@ func checkStorageClassChanged(in input) []rule.Finding {
 	}
 	message += nodepool.AdviceForOtherDisks(in.old)
 	var found []rule.Finding
-	before := byKey(volumesOf(in.old))
+	oldVolumes := volumesByKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
-		if old, ok := before[v.key]; ok && v.Type == apiv1.StoragePersistentClaim && old.Type == v.Type && old.Class != v.Class {
+		if old, ok := oldVolumes[v.key]; ok && v.Type == apiv1.StoragePersistentClaim && old.Type == v.Type && old.Class != v.Class {
 			found = append(found, rule.Finding{Path: v.path.Child("class"), Element: v.key, Value: v.Class, Message: message})
 		}
 	}

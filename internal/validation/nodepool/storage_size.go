@@ -17,7 +17,7 @@ var storageSize = rule.Rule[input]{
 }
 
 // checkStorageSize refuses a persistent volume whose size is missing or is not a Kubernetes quantity. It skips clusters that
-// Sluice runs, because the rule fieldUnreadable checks the sizes there.
+// Sluice runs (HandedOver), because the rule fieldUnreadable checks the sizes there.
 func checkStorageSize(in input) []rule.Finding {
 	if in.related.Kafka.HandedOver() {
 		return nil

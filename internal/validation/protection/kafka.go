@@ -32,7 +32,7 @@ func checkKafkaDeletion(d deletion[*apiv1.Kafka]) []rule.Finding {
 	}}
 }
 
-// update is a Kafka with its stored version.
+// update is what the rules for a changed Kafka read: the new version and the stored version.
 type update struct{ kafka, old *apiv1.Kafka }
 
 var updateRules = []rule.Rule[update]{{
@@ -68,7 +68,8 @@ func sameSpec(a, b *apiv1.Kafka) bool {
 	return errFirst == nil && errSecond == nil && reflect.DeepEqual(first, second)
 }
 
-// CheckAnnotation warns about a deletion policy that protects nothing, such as a misspelled one.
+// CheckAnnotation warns if sluice.dev/deletion-policy on a Kafka is neither protect nor delete, for example because of a typo.
+// Such a value protects nothing.
 func CheckAnnotation(kafka *apiv1.Kafka) []rule.Finding {
 	return rule.CheckChoices(kafka.Annotations, []rule.Choice{{
 		Annotation: apiv1.AnnotationDeletionPolicy, Values: []string{apiv1.DeletionPolicyProtect, apiv1.DeletionPolicyDelete},

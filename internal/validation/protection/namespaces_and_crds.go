@@ -22,11 +22,12 @@ var namespaceDeletion = rule.Rule[deletion[metav1.Object]]{
 }
 
 func checkNamespaceDeletion(d deletion[metav1.Object]) []rule.Finding {
-	kafkas := namesOf(d.related.Kafkas, func(k *apiv1.Kafka) bool { return k.Namespace == d.object.GetName() && Protected(k) })
+	kafkas := namespacedNames(d.related.Kafkas, func(k *apiv1.Kafka) bool { return k.Namespace == d.object.GetName() && Protected(k) })
 	if len(kafkas) == 0 {
 		return nil
 	}
-	return refuse(fmt.Sprintf("the namespace contains the protected %s: to delete everything in the namespace, %s", words.Named("Kafka", kafkas, words.Few), liftProtection))
+	return refuseDeletion(fmt.Sprintf("the namespace contains the protected %s: to delete everything in the namespace, %s",
+		words.Named("Kafka", kafkas, words.Few), liftProtectionAdvice))
 }
 
 // The CRDs that a cluster can depend on.
@@ -51,19 +52,22 @@ var crdDeletion = rule.Rule[deletion[metav1.Object]]{
 
 func checkCRDDeletion(d deletion[metav1.Object]) []rule.Finding {
 	crd := d.object.GetName()
-	kind, names := apiv1.KindKafka, namesOf(d.related.Kafkas, func(k *apiv1.Kafka) bool { return Protected(k) && dependsOn(k, crd) })
+	kind, names := apiv1.KindKafka, namespacedNames(d.related.Kafkas,
+		func(k *apiv1.Kafka) bool { return Protected(k) && dependsOnCRD(k, crd) })
 	if len(names) == 0 {
-		kind, names = apiv1.KindKafkaTopic, topicsLostWith(crd, d.related)
+		kind, names = apiv1.KindKafkaTopic, topicsLostWithCRD(crd, d.related)
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	return refuse(fmt.Sprintf("the CRD is needed by the protected %s: to delete the CRD with all its resources, %s", words.Named(kind, names, words.Few), liftProtection))
+	return refuseDeletion(fmt.Sprintf("the CRD is needed by the protected %s: to delete the CRD with all its resources, %s",
+		words.Named(kind, names, words.Few), liftProtectionAdvice))
 }
 
-// dependsOn reports whether a cluster needs a CRD. Strimzi's operator watches all its kinds, and cannot start without them: even to
-// recreate a broker's pod, it waits for the list of KafkaConnects (StrimziPodSetController).
-func dependsOn(kafka *apiv1.Kafka, crd string) bool {
+// dependsOnCRD reports whether a cluster needs a CRD. A cluster that Sluice runs (HandedOver) needs only four CRDs. A cluster
+// that Strimzi runs needs all of Strimzi's CRDs, because that operator cannot start without them. Even to recreate a broker's
+// pod, it waits for the list of KafkaConnects (StrimziPodSetController).
+func dependsOnCRD(kafka *apiv1.Kafka, crd string) bool {
 	if !kafka.HandedOver() {
 		return crd == crdPodSets || strings.HasSuffix(crd, "."+apiv1.Group)
 	}
@@ -73,23 +77,26 @@ func dependsOn(kafka *apiv1.Kafka, crd string) bool {
 // CRDOwnsDisks reports whether the resources of a CRD can own PVCs, which are then deleted with the CRD.
 func CRDOwnsDisks(crd string) bool { return crd == crdKafkas || crd == crdPools }
 
-// topicsLostWith returns the protected topics whose records the deletion of a CRD could delete.
-func topicsLostWith(crd string, related rule.Related) []string {
-	var losingDisks []*apiv1.Kafka
+// topicsLostWithCRD returns the protected topics whose records the deletion of a CRD could delete. Deleting the KafkaTopic CRD
+// can delete the managed topics. Deleting the Kafka or KafkaNodePool CRD can delete the brokers' disks, with all topics on
+// them.
+func topicsLostWithCRD(crd string, related rule.Related) []string {
+	var kafkasLosingDisks []*apiv1.Kafka
 	for i := range related.Kafkas {
 		kafka := &related.Kafkas[i]
-		if CRDOwnsDisks(crd) && disksOf(kafka, related).haveRecords() {
-			losingDisks = append(losingDisks, kafka)
+		if CRDOwnsDisks(crd) && disksDeletedWith(kafka, related).mayHoldRecords() {
+			kafkasLosingDisks = append(kafkasLosingDisks, kafka)
 		}
 	}
-	return namesOf(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
+	return namespacedNames(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
-			(crd == crdTopics && effective.MayBeManaged(t) || slices.ContainsFunc(losingDisks, func(k *apiv1.Kafka) bool { return effective.IsTopicOf(t, k) }))
+			(crd == crdTopics && effective.MayBeManaged(t) ||
+				slices.ContainsFunc(kafkasLosingDisks, func(k *apiv1.Kafka) bool { return effective.IsTopicOf(t, k) }))
 	})
 }
 
-// namesOf returns namespace/name of the selected objects, sorted.
-func namesOf[T any, P interface {
+// namespacedNames returns namespace/name of the selected objects, sorted.
+func namespacedNames[T any, P interface {
 	*T
 	metav1.Object
 }](objects []T, selected func(P) bool) []string {

@@ -15,6 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file has the rules that keep the node pools and PVCs of a protected Kafka from being deleted. A Kafka is protected if it
+// has the annotation sluice.dev/deletion-policy: protect.
+
 var poolRules = []rule.Rule[deletion[*apiv1.KafkaNodePool]]{{
 	Name: "pool-protected-deletion",
 	Summary: "A node pool with brokers or controllers cannot be deleted while its Kafka has `sluice.dev/deletion-policy: protect`, even if the brokers " +
@@ -29,15 +32,15 @@ func checkPoolDeletion(d deletion[*apiv1.KafkaNodePool]) []rule.Finding {
 	if !Protected(kafka) || !hasNodes(pool) {
 		return nil
 	}
-	nodes, fix := "brokers", "scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone"
+	nodeKind, fix := "brokers", "scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone"
 	if nodepool.HasControllers(pool) {
 		if !hasBrokers(pool) && kafka.Status.ClusterID != "" {
 			return nil // for a running cluster, the rule pool-deletion-controllers decides whether the quorum needs this pool
 		}
-		nodes, fix = "controllers", "keep the pool"
+		nodeKind, fix = "controllers", "keep the pool"
 	}
-	return refuse(fmt.Sprintf("the pool has %s of the protected Kafka %s: %s; to remove the whole cluster, first remove the annotation %s "+
-		"from the Kafka in a separate change", nodes, kafka.Name, fix, apiv1.AnnotationDeletionPolicy))
+	return refuseDeletion(fmt.Sprintf("the pool has %s of the protected Kafka %s: %s; to remove the whole cluster, first remove the annotation %s "+
+		"from the Kafka in a separate change", nodeKind, kafka.Name, fix, apiv1.AnnotationDeletionPolicy))
 }
 
 // hasNodes reports whether a pool has nodes or asks for some. A pool that was restored from a backup has no status yet.
@@ -46,8 +49,8 @@ func hasNodes(pool *apiv1.KafkaNodePool) bool {
 	return replicas > 0 || len(pool.Status.NodeIDs) > 0
 }
 
-// hasBrokers reports whether a pool has brokers or asks for some. Nodes that are still brokers according to the status count,
-// even if the spec no longer has that role.
+// hasBrokers reports whether a pool has brokers or asks for some. If the broker role was removed from the spec, the nodes count
+// as brokers for as long as the status lists that role.
 func hasBrokers(pool *apiv1.KafkaNodePool) bool {
 	return hasNodes(pool) && (nodepool.IsBroker(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleBroker))
 }
@@ -62,12 +65,12 @@ var pvcDeletion = rule.Rule[deletion[metav1.Object]]{
 }
 
 func checkPVCDeletion(d deletion[metav1.Object]) []rule.Finding {
-	node, protected := protectedDisk(d.object, d.related)
+	node, protected := nodeOfProtectedPVC(d.object, d.related)
 	if !protected {
 		return nil
 	}
-	return refuse(fmt.Sprintf("this is a disk of node %d of the protected Kafka %s: to replace the disk with an empty one, first run `%s`",
-		node, d.related.Kafka.Name, releaseCommand(d.object.GetNamespace(), d.object.GetName())))
+	return refuseDeletion(fmt.Sprintf("this is a disk of node %d of the protected Kafka %s: to replace the disk with an empty one, first run `%s`",
+		node, d.related.Kafka.Name, unprotectCommand(d.object.GetNamespace(), d.object.GetName())))
 }
 
 var podDeletion = rule.Rule[deletion[metav1.Object]]{
@@ -81,10 +84,10 @@ var podDeletion = rule.Rule[deletion[metav1.Object]]{
 	Check:          checkPodDeletion,
 }
 
-// checkPodDeletion refuses strimzi.io/delete-pod-and-pvc on a pod with protected PVCs. Strimzi first deletes the pod, and then
-// the PVCs whose names end with the pod's name (ManualPodCleaner). If Sluice refuses the deletion of a PVC, the node stays down
-// meanwhile, because Strimzi notices the refusal only after it has waited five minutes for the PVC to disappear (internalDelete
-// in AbstractNamespacedResourceOperator).
+// checkPodDeletion refuses strimzi.io/delete-pod-and-pvc on a pod with protected PVCs, because the annotation would only cause
+// downtime. Strimzi first deletes the pod, and then the PVCs whose names end with the pod's name (ManualPodCleaner). Sluice
+// would refuse to delete those PVCs. Strimzi notices that only after waiting five minutes for a PVC to disappear, and the node
+// stays down all that time (internalDelete in AbstractNamespacedResourceOperator).
 func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 	pod, kafka := d.object, d.related.Kafka
 	if !Protected(kafka) || kafka.HandedOver() || !strings.EqualFold(pod.GetAnnotations()[apiv1.AnnotationDeletePodAndPVC], "true") {
@@ -96,50 +99,50 @@ func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 		return []rule.Finding{{Path: path, Message: fmt.Sprintf("the Kafka is protected, so Strimzi keeps this node down for minutes unless each of its PVCs "+
 			"has the annotation %s: %s", apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete)}}
 	}
-	var kept []string
+	var protectedPVCs []string
 	for i := range pvcs {
-		if _, protected := protectedDisk(&pvcs[i], d.related); protected && strings.HasSuffix(pvcs[i].Name, pod.GetName()) {
-			kept = append(kept, pvcs[i].Name)
+		if _, protected := nodeOfProtectedPVC(&pvcs[i], d.related); protected && strings.HasSuffix(pvcs[i].Name, pod.GetName()) {
+			protectedPVCs = append(protectedPVCs, pvcs[i].Name)
 		}
 	}
-	if len(kept) == 0 {
+	if len(protectedPVCs) == 0 {
 		return nil
 	}
-	slices.Sort(kept)
+	slices.Sort(protectedPVCs)
 	return []rule.Finding{{Severity: rule.Refuse, Forbidden: true, Path: path, Message: fmt.Sprintf(
 		"the Kafka %s is protected, so Strimzi would stop this node but could not delete its disks: to replace them with empty ones, first run `%s`",
-		kafka.Name, releaseCommand(pod.GetNamespace(), kept...))}}
+		kafka.Name, unprotectCommand(pod.GetNamespace(), protectedPVCs...))}}
 }
 
-// protectedDisk reports whether a PVC must not be deleted, and returns its node.
-func protectedDisk(pvc metav1.Object, related rule.Related) (node int64, protected bool) {
+// nodeOfProtectedPVC returns the ID of the node that uses a PVC, if that PVC is protected from deletion.
+func nodeOfProtectedPVC(pvc metav1.Object, related rule.Related) (node int64, protected bool) {
 	if !Protected(related.Kafka) || pvc.GetDeletionTimestamp() != nil || isPolicy(pvc.GetAnnotations()[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyDelete) {
 		return 0, false
 	}
 	for i := range related.Pools {
-		if node, found := nodeOf(pvc.GetName(), related.Kafka, &related.Pools[i]); found {
+		if node, found := nodeUsingPVC(pvc.GetName(), related.Kafka, &related.Pools[i]); found {
 			return node, true
 		}
 	}
 	return 0, false
 }
 
-// releaseCommand returns the kubectl command that lifts the protection of some PVCs.
-func releaseCommand(namespace string, pvcs ...string) string {
+// unprotectCommand returns the kubectl command that lifts the protection of some PVCs.
+func unprotectCommand(namespace string, pvcs ...string) string {
 	return words.Kubectl("annotate", "pvc", pvcs, namespace, apiv1.AnnotationDeletionPolicy+"="+apiv1.DeletionPolicyDelete, "--overwrite")
 }
 
-// nodeOf returns the ID of the pool's node that uses a PVC, if there is one. Sluice and Strimzi both name a PVC
+// nodeUsingPVC returns the ID of the pool's node that uses a PVC, if there is one. Sluice and Strimzi both name a PVC
 // <volume>-<cluster>-<pool>-<node ID>. In a scale-down, both operators remove a node from the pool's status before they delete
 // its PVCs. Those PVCs then belong to no node, so their deletion is not refused.
-func nodeOf(pvc string, kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (id int64, found bool) {
+func nodeUsingPVC(pvc string, kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (id int64, found bool) {
 	id, err := strconv.ParseInt(pvc[strings.LastIndex(pvc, "-")+1:], 10, 32)
 	if err != nil {
 		return 0, false
 	}
 	// Until the operator has written the status of a restored pool, any ID may be one of its nodes.
-	unassigned := len(pool.Status.NodeIDs) == 0 && hasNodes(pool) && pool.DeletionTimestamp == nil
-	if !unassigned && !slices.Contains(pool.Status.NodeIDs, id) {
+	awaitsNodeIDs := len(pool.Status.NodeIDs) == 0 && hasNodes(pool) && pool.DeletionTimestamp == nil
+	if !awaitsNodeIDs && !slices.Contains(pool.Status.NodeIDs, id) {
 		return 0, false
 	}
 	node := nodepool.Node{ID: int32(id), Pod: nodepool.PodName(kafka.Name, pool.Name, int32(id))}

@@ -33,17 +33,17 @@ const (
 // Rule.AlwaysEnforced).
 const cannotBeUndone = "a deletion cannot be undone"
 
-// liftProtection is the advice at the end of a refusal. "There" refers to the protected resources that the message has named
-// before.
-const liftProtection = "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " there in a separate change"
+// liftProtectionAdvice ends a refusal that has just named the protected resources, which the word "there" refers to.
+const liftProtectionAdvice = "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " there in a separate change"
 
-// Protected reports whether a Kafka protects its cluster; false for nil. The Helm chart repeats this condition in the
-// configuration of the webhooks for the deletion of a Kafka.
+// Protected reports whether a Kafka has sluice.dev/deletion-policy: protect and is not already being deleted; false for nil.
+// The Helm chart repeats this condition in the configuration of the webhooks for the deletion of a Kafka.
 func Protected(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && isPolicy(kafka.Annotations[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyProtect)
 }
 
-// isPolicy compares a deletion policy in the same way as for topics, ignoring case and surrounding spaces.
+// isPolicy reports whether the value of the annotation sluice.dev/deletion-policy equals policy. It ignores case and
+// surrounding spaces, as Sluice does for this annotation on a KafkaTopic.
 func isPolicy(written, policy string) bool {
 	return strings.EqualFold(strings.TrimSpace(written), policy)
 }
@@ -91,12 +91,12 @@ func Rules() []rule.Description {
 	return all
 }
 
-// refuse returns the refusal to delete an object.
-func refuse(message string) []rule.Finding {
+// refuseDeletion returns the refusal to delete an object.
+func refuseDeletion(message string) []rule.Finding {
 	return []rule.Finding{{Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"), Message: message}}
 }
 
-// belongsTo reports whether a pool or a topic is labeled for a Kafka.
+// belongsTo reports whether an object is in a Kafka's namespace and names that Kafka in its label strimzi.io/cluster.
 func belongsTo(object metav1.Object, kafka *apiv1.Kafka) bool {
 	return object.GetNamespace() == kafka.Namespace && object.GetLabels()[apiv1.LabelCluster] == kafka.Name
 }

@@ -94,7 +94,7 @@ func TestDeletingAKafkaIsRefusedIfItOrItsTopicsAreProtected(t *testing.T) {
 	}
 }
 
-func TestPoolWithNodesOfAProtectedKafkaCannotBeDeleted(t *testing.T) {
+func TestNonEmptyNodePoolCannotBeDeletedWhileItsKafkaIsProtected(t *testing.T) {
 	t.Parallel()
 	related := rule.Related{Kafka: kafka("annotations: {sluice.dev/deletion-policy: protect, strimzi.io/skip-broker-scaledown-check: 'true'}")}
 	related.Kafka.Status.ClusterID = "abc"
@@ -115,7 +115,7 @@ func TestPoolWithNodesOfAProtectedKafkaCannotBeDeleted(t *testing.T) {
 	}
 }
 
-func TestDeletingAProtectedControllerPoolWithoutStatusIsRefusedWithoutAdvisingAScaleDown(t *testing.T) {
+func TestRefusalToDeleteARestoredControllerPoolDoesNotSuggestScalingDown(t *testing.T) {
 	t.Parallel()
 	for _, roles := range []string{"[controller]", "[controller, broker]"} {
 		restored := pool("", "replicas: 3, roles: "+roles, "")
@@ -192,7 +192,7 @@ func TestCRDsThatProtectedResourcesDependOnCannotBeDeleted(t *testing.T) {
 	}
 }
 
-func TestLiftingProtectionTogetherWithASpecChangeIsRefused(t *testing.T) {
+func TestRemovingDeletionProtectionTogetherWithASpecChangeIsRefused(t *testing.T) {
 	t.Parallel()
 	const spec, changed = "spec: {kafka: {config: {num.partitions: 3}}}", "spec: {kafka: {config: {num.partitions: 6}}}"
 	old := object[apiv1.Kafka]("c", protect, spec)
@@ -224,7 +224,7 @@ func pvcs(owner, metadata string) map[string][]metav1.PartialObjectMetadata {
 	return map[string][]metav1.PartialObjectMetadata{"kafka": {pvc}}
 }
 
-func TestDeletingAKafkaWithProtectedTopicsIsRefusedWhileBrokerPVCsWouldBeGarbageCollected(t *testing.T) {
+func TestKafkaWithProtectedTopicsCannotBeDeletedWhileItOwnsBrokerPVCs(t *testing.T) {
 	t.Parallel()
 	const refused, ofSluice = "kafka-deletion-protected-topics", "annotations: {sluice.dev/managed: 'true'}"
 	const brokers = "replicas: 1, roles: [broker], " + keptDisk
@@ -256,7 +256,7 @@ func TestDeletingAKafkaWithProtectedTopicsIsRefusedWhileBrokerPVCsWouldBeGarbage
 	}
 }
 
-func TestSkippingTheScaleDownCheckDoesNotDeleteTheDisksOfProtectedTopics(t *testing.T) {
+func TestPoolDeletionThatLosesProtectedTopicsIsRefusedEvenIfScaleDownCheckIsSkipped(t *testing.T) {
 	t.Parallel()
 	const refused, skip = "pool-deletion-protected-topics", "annotations: {strimzi.io/skip-broker-scaledown-check: 'true'}"
 	holding := func(replicas int64) *facts.Cluster {

@@ -15,6 +15,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A KafkaTopic with sluice.dev/deletion-policy: protect must not lose its records. Deleting its Kafka or a node pool can
+// destroy them indirectly, because Kubernetes garbage-collects the PVCs that those resources own. This file finds out which
+// disks such a deletion would delete.
+
 var disksOfProtectedTopics = rule.Rule[deletion[*apiv1.Kafka]]{
 	Name: "kafka-deletion-protected-topics",
 	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, or its PVC is still " +
@@ -29,25 +33,26 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	if len(topics) == 0 || Protected(d.object) {
 		return nil
 	}
-	protected := "the protected " + words.Named("KafkaTopic", topics, words.Few)
-	switch disks := disksOf(d.object, d.related); {
-	case len(disks.ofBrokers) > 0:
-		return refuse(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
+	topicsText := "the protected " + words.Named("KafkaTopic", topics, words.Few)
+	switch disks := disksDeletedWith(d.object, d.related); {
+	case len(disks.brokerPools) > 0:
+		return refuseDeletion(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
 			"to keep the disks, first set deleteClaim: false in all pools; to delete the records, first remove the annotation %s from each protected topic",
-			words.Named("KafkaNodePool", disks.ofBrokers, words.Few), protected, apiv1.AnnotationDeletionPolicy))
+			words.Named("KafkaNodePool", disks.brokerPools, words.Few), topicsText, apiv1.AnnotationDeletionPolicy))
 	case len(disks.ownedPVCs) > 0:
-		return refuse(fmt.Sprintf("the cluster still owns the %s, so the records of %s would be lost with the cluster: wait until the operator "+
+		return refuseDeletion(fmt.Sprintf("the cluster still owns the %s, so the records of %s would be lost with the cluster: wait until the operator "+
 			"has applied deleteClaim: false, which it cannot do while the Kafka is paused or the pool's storage is invalid, or remove metadata.ownerReferences from each PVC; "+
 			"to delete the records, first remove the annotation %s from each protected topic",
-			words.Named("PVC", disks.ownedPVCs, words.Few), protected, apiv1.AnnotationDeletionPolicy))
-	case len(disks.unapplied) > 0:
-		return refuse(fmt.Sprintf("the operator may not have applied the latest change to %s, so the disks with the records of %s may still be "+
+			words.Named("PVC", disks.ownedPVCs, words.Few), topicsText, apiv1.AnnotationDeletionPolicy))
+	case len(disks.unreconciledPools) > 0:
+		return refuseDeletion(fmt.Sprintf("the operator may not have applied the latest change to %s, so the disks with the records of %s may still be "+
 			"deleted with the cluster: wait until the Kafka is ready and the pool's status.observedGeneration equals its metadata.generation, or first remove the "+
-			"annotation %s from each protected topic", words.Named("KafkaNodePool", disks.unapplied, words.Few), protected, apiv1.AnnotationDeletionPolicy))
-	case len(disks.ofControllers) > 0:
+			"annotation %s from each protected topic", words.Named("KafkaNodePool", disks.unreconciledPools, words.Few),
+			topicsText, apiv1.AnnotationDeletionPolicy))
+	case len(disks.controllerPools) > 0:
 		return []rule.Finding{{Path: field.NewPath("metadata", "name"), Message: fmt.Sprintf(
 			"the controllers' disks in %s are deleted with the cluster (deleteClaim: true), and without their metadata a new cluster cannot serve %s",
-			words.Named("KafkaNodePool", disks.ofControllers, words.Few), protected)}}
+			words.Named("KafkaNodePool", disks.controllerPools, words.Few), topicsText)}}
 	}
 	return nil
 }
@@ -65,17 +70,18 @@ func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	return names
 }
 
-// TopicsLostWithPool returns the sorted names of the protected KafkaTopics that may lose records if a pool is deleted. These
-// are all protected topics of the pool's Kafka if the pool's storage is ephemeral, or if its brokers' PVCs may be deleted with
-// it. Otherwise, it returns nil.
+// TopicsLostWithPool returns the sorted names of the protected KafkaTopics that may lose records if a pool is deleted. It
+// returns nil if the pool's disks survive the deletion. If the storage is ephemeral, or the brokers' PVCs may be deleted with
+// the pool, it returns all protected topics of the pool's Kafka.
 func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []string {
+	// Narrow this copy of related to the one pool and its PVCs.
 	related.Pools = []apiv1.KafkaNodePool{*pool}
 	if pvcs, known := related.PVCs[pool.Namespace]; known {
 		related.PVCs = map[string][]metav1.PartialObjectMetadata{pool.Namespace: slices.DeleteFunc(slices.Clone(pvcs),
 			func(pvc metav1.PartialObjectMetadata) bool { return pvc.Labels[apiv1.LabelPoolName] != pool.Name })}
 	}
 	ephemeral := slices.ContainsFunc(brokerconfig.Volumes(pool, nodepool.Node{}), func(v brokerconfig.Volume) bool { return v.ClaimName == "" })
-	if !ephemeral && !disksOf(related.Kafka, related).haveRecords() {
+	if !ephemeral && !disksDeletedWith(related.Kafka, related).mayHoldRecords() {
 		return nil
 	}
 	return protectedTopicsOf(related.Kafka, related.AllTopics)
@@ -83,24 +89,25 @@ func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []strin
 
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
-	// ofBrokers and ofControllers are the pools with deleteClaim: true that have brokers, or only controllers. ofControllers
-	// also has the pools of controllers whose PVCs still have an owner reference.
-	ofBrokers, ofControllers []string
-	// ownedPVCs are the PVCs that may hold records and have an owner reference to the Kafka, as Sluice sets it, or to a pool,
-	// as Strimzi sets it. That reference causes the PVC's deletion, and it remains after deleteClaim: false until the operator
-	// has updated the PVC.
+	// brokerPools are the pools with brokers that have deleteClaim: true. controllerPools are the pools with only controllers
+	// that have deleteClaim: true, or whose PVCs still have an owner reference.
+	brokerPools, controllerPools []string
+	// ownedPVCs are the PVCs that may hold records and have an owner reference, so that Kubernetes would garbage-collect them.
+	// Sluice makes the Kafka the owner, and Strimzi the pool. After a change to deleteClaim: false, the reference remains until
+	// the operator has updated the PVC.
 	ownedPVCs []string
-	// unapplied is used instead of ownedPVCs if the PVCs could not be read. It has the broker pools that now have deleteClaim:
-	// false, but whose latest spec the operator may not have applied, so their PVCs may still have an owner reference.
-	unapplied []string
+	// unreconciledPools is used instead of ownedPVCs if the PVCs could not be read. It has the broker pools that have
+	// deleteClaim: false, but whose latest spec the operator may not have applied. Their PVCs may still have an owner
+	// reference.
+	unreconciledPools []string
 }
 
-// haveRecords reports whether any of the deleted disks may belong to a broker, and so may hold the records of topics.
-func (d deletedDisks) haveRecords() bool {
-	return len(d.ofBrokers)+len(d.ownedPVCs)+len(d.unapplied) > 0
+// mayHoldRecords reports whether any of the deleted disks may belong to a broker, and so may hold the records of topics.
+func (d deletedDisks) mayHoldRecords() bool {
+	return len(d.brokerPools)+len(d.ownedPVCs)+len(d.unreconciledPools) > 0
 }
 
-func disksOf(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
+func disksDeletedWith(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 	var disks deletedDisks
 	pvcs, pvcsKnown := related.PVCs[kafka.Namespace]
 	onlyControllers := map[string]bool{}
@@ -111,15 +118,15 @@ func disksOf(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 		}
 		onlyControllers[pool.Name] = !hasBrokers(pool)
 		volumes := brokerconfig.Volumes(pool, nodepool.Node{})
-		deleted := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.DeleteClaim })
-		persistent := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.ClaimName != "" })
+		hasDeleteClaim := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.DeleteClaim })
+		hasPVCs := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.ClaimName != "" })
 		switch {
-		case deleted && hasBrokers(pool):
-			disks.ofBrokers = append(disks.ofBrokers, pool.Name)
-		case deleted:
-			disks.ofControllers = append(disks.ofControllers, pool.Name)
-		case persistent && hasBrokers(pool) && !pvcsKnown && mayBeUnapplied(pool, kafka):
-			disks.unapplied = append(disks.unapplied, pool.Name)
+		case hasDeleteClaim && hasBrokers(pool):
+			disks.brokerPools = append(disks.brokerPools, pool.Name)
+		case hasDeleteClaim:
+			disks.controllerPools = append(disks.controllerPools, pool.Name)
+		case hasPVCs && hasBrokers(pool) && !pvcsKnown && mayBeUnreconciled(pool, kafka):
+			disks.unreconciledPools = append(disks.unreconciledPools, pool.Name)
 		}
 	}
 	for i := range pvcs {
@@ -127,11 +134,11 @@ func disksOf(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 		case !belongsTo(pvc, kafka) || pvc.DeletionTimestamp != nil || !slices.ContainsFunc(pvc.OwnerReferences, isKafkaOrPool):
 		case !onlyControllers[pool]:
 			disks.ownedPVCs = append(disks.ownedPVCs, pvc.Name)
-		case !slices.Contains(disks.ofControllers, pool):
-			disks.ofControllers = append(disks.ofControllers, pool)
+		case !slices.Contains(disks.controllerPools, pool):
+			disks.controllerPools = append(disks.controllerPools, pool)
 		}
 	}
-	for _, names := range [][]string{disks.ofBrokers, disks.ofControllers, disks.ownedPVCs, disks.unapplied} {
+	for _, names := range [][]string{disks.brokerPools, disks.controllerPools, disks.ownedPVCs, disks.unreconciledPools} {
 		slices.Sort(names)
 	}
 	return disks
@@ -141,10 +148,10 @@ func isKafkaOrPool(owner metav1.OwnerReference) bool {
 	return owner.Kind == apiv1.KindKafka || owner.Kind == apiv1.KindKafkaNodePool
 }
 
-// mayBeUnapplied reports whether the PVCs of a pool may still follow an earlier spec. Sluice also writes the pool's
-// observedGeneration while the cluster is invalid or a write fails, so in a cluster that Sluice runs, the Kafka must also have
-// been reconciled successfully (rule.Settled).
-func mayBeUnapplied(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
+// mayBeUnreconciled reports whether the PVCs of a pool may still follow an earlier spec. Normally, the pool's
+// observedGeneration shows that. However, Sluice updates observedGeneration even if the cluster is invalid or a write fails. If
+// Sluice runs the cluster (HandedOver), the Kafka must therefore also have been reconciled successfully (rule.Settled).
+func mayBeUnreconciled(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
 	observed := pool.Status.ObservedGeneration
 	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.Settled(kafka))
 }

@@ -17,12 +17,12 @@ var actionUnknown = rule.Rule[input]{
 }
 
 func checkActionUnknown(in input) []rule.Finding {
-	action, there := in.rebalance.Annotations[apiv1.AnnotationRebalance]
+	action, isSet := in.rebalance.Annotations[apiv1.AnnotationRebalance]
 	switch action {
 	case apiv1.RebalanceApprove, apiv1.RebalanceRefresh, apiv1.RebalanceStop:
 		return nil
 	}
-	if !there {
+	if !isSet {
 		return nil
 	}
 	fix := fmt.Sprintf("use %s, %s or %s", apiv1.RebalanceApprove, apiv1.RebalanceRefresh, apiv1.RebalanceStop)
@@ -36,25 +36,27 @@ func checkActionUnknown(in input) []rule.Finding {
 	}}
 }
 
-var shareIllegal = rule.Rule[input]{
+var percentageIllegal = rule.Rule[input]{
 	Name:    "rebalance-share-illegal",
 	Summary: "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",
 	Reads:   rule.ReadsValue,
-	Check:   checkShareIllegal,
+	Check:   checkPercentageIllegal,
 }
 
-func checkShareIllegal(in input) []rule.Finding {
+func checkPercentageIllegal(in input) []rule.Finding {
 	return rule.CheckPercentages(in.rebalance.Annotations, apiv1.AnnotationBalance, apiv1.AnnotationRelieve)
 }
 
-var relieveMode = rule.Rule[input]{
+// The annotation sluice.dev/relieve sets a limit such as "85%", and asks to move only enough replicas to bring the fullest
+// disks below it.
+var relieveInWrongMode = rule.Rule[input]{
 	Name:    "rebalance-relieve-mode",
 	Summary: "`sluice.dev/relieve` works only in mode `full`.",
-	Check:   checkRelieveMode,
+	Check:   checkRelieveInWrongMode,
 }
 
-func checkRelieveMode(in input) []rule.Finding {
-	if _, there := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !there || in.mode() == apiv1.ModeFull {
+func checkRelieveInWrongMode(in input) []rule.Finding {
+	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !isSet || in.mode() == apiv1.ModeFull {
 		return nil
 	}
 	return []rule.Finding{{

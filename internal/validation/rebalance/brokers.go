@@ -19,16 +19,16 @@ var brokersMissing = rule.Rule[input]{
 }
 
 func checkBrokersMissing(in input) []rule.Finding {
-	if !in.movesBrokers() || len(in.rebalance.Spec.Brokers) > 0 {
+	if !in.addsOrRemovesBrokers() || len(in.rebalance.Spec.Brokers) > 0 {
 		return nil
 	}
-	what := "to fill"
+	purpose := "to fill"
 	if in.mode() == apiv1.ModeRemoveBrokers {
-		what = "to empty"
+		purpose = "to empty"
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: in.mode(),
-		Message: fmt.Sprintf("mode %s needs the IDs of the brokers %s, as in [3, 4]", in.mode(), what),
+		Message: fmt.Sprintf("mode %s needs the IDs of the brokers %s, as in [3, 4]", in.mode(), purpose),
 	}}
 }
 
@@ -57,56 +57,59 @@ var brokerUnknown = rule.Rule[input]{
 }
 
 func checkBrokerUnknown(in input) []rule.Finding {
-	known := in.related.Brokers()
-	if known == nil {
+	brokerIDs := in.related.Brokers()
+	if brokerIDs == nil {
 		return nil
 	}
 	var found []rule.Finding
-	say := func(path *field.Path, id int64) {
-		if ids := nodepool.ValidIDs([]int64{id}); len(ids) == 0 || !known[ids[0]] {
+	warnIfUnknown := func(path *field.Path, id int64) {
+		if ids := nodepool.ValidIDs([]int64{id}); len(ids) == 0 || !brokerIDs[ids[0]] {
 			text := strconv.FormatInt(id, 10)
 			found = append(found, rule.Finding{Path: path, Element: text, Value: text, Message: fmt.Sprintf("there is no broker %d: correct the ID", id)})
 		}
 	}
-	if in.movesBrokers() {
+	if in.addsOrRemovesBrokers() {
 		for i, id := range in.rebalance.Spec.Brokers {
-			say(field.NewPath("spec", "brokers").Index(i), id)
+			warnIfUnknown(field.NewPath("spec", "brokers").Index(i), id)
 		}
 	}
 	if in.mode() == apiv1.ModeRemoveDisks {
 		for i, v := range in.rebalance.Spec.MoveReplicasOffVolumes {
 			if v.BrokerID != nil {
-				say(field.NewPath("spec", "moveReplicasOffVolumes").Index(i).Child("brokerId"), *v.BrokerID)
+				warnIfUnknown(field.NewPath("spec", "moveReplicasOffVolumes").Index(i).Child("brokerId"), *v.BrokerID)
 			}
 		}
 	}
 	return found
 }
 
-var removesTooMany = rule.Rule[input]{
+var tooFewBrokersRemain = rule.Rule[input]{
 	Name:     "rebalance-removes-too-many",
 	Summary:  "A topic's replication factor exceeds the number of remaining brokers, so its replicas cannot be reassigned.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsState,
-	Check:    checkRemovesTooMany,
+	Check:    checkTooFewBrokersRemain,
 }
 
-func checkRemovesTooMany(in input) []rule.Finding {
+func checkTooFewBrokersRemain(in input) []rule.Finding {
+	// Observed is the state that the operator last saw in Kafka. HighestFactor is the topic with the highest replication
+	// factor.
 	observed := in.related.Observed
 	if in.mode() != apiv1.ModeRemoveBrokers || observed == nil || observed.HighestFactor == nil {
 		return nil
 	}
-	left := observed.IDs()
+	remaining := observed.IDs()
 	for _, id := range nodepool.ValidIDs(in.rebalance.Spec.Brokers) {
-		delete(left, id)
+		delete(remaining, id)
 	}
 	highest := observed.HighestFactor
-	if len(left) == len(observed.Brokers) || int64(len(left)) >= highest.Factor {
+	if len(remaining) == len(observed.Brokers) || int64(len(remaining)) >= highest.Factor {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: strconv.Itoa(len(left)), Value: words.List(in.rebalance.Spec.Brokers, words.Few),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: strconv.Itoa(len(remaining)), Value: words.List(in.rebalance.Spec.Brokers, words.Few),
 		Message: fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so its replicas cannot move away: "+
-			"list fewer brokers, or lower the replication factor of the topic first", words.Count(len(left), "broker"), words.Quote(highest.Topic), highest.Factor),
+			"list fewer brokers, or lower the replication factor of the topic first",
+			words.Count(len(remaining), "broker"), words.Quote(highest.Topic), highest.Factor),
 	}}
 }

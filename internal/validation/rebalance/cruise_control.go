@@ -8,21 +8,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// usesCruiseControl reports whether Sluice is known to send the rebalance to Cruise Control.
-func (in input) usesCruiseControl() bool {
+// Sluice plans a rebalance with its built-in engine, unless the Kafka's annotations name a Cruise Control. Two annotations of a
+// KafkaRebalance work only with the built-in engine: sluice.dev/relieve moves just enough replicas to bring the fullest disks
+// below a limit, and sluice.dev/balance says how even the disk usage has to be.
+
+// sluiceUsesCruiseControl reports whether Sluice runs the cluster (SluiceAlone) and sends its rebalances to Cruise Control. It
+// returns false if the Kafka is unknown.
+func (in input) sluiceUsesCruiseControl() bool {
 	policy := moves.PolicyOf(in.related.Kafka)
 	return policy.Kafka != nil && policy.Owner() == moves.SluiceAlone && policy.UsesCruiseControl()
 }
 
-var relieveEngine = rule.Rule[input]{
+var relieveWithCruiseControl = rule.Rule[input]{
 	Name:     "rebalance-relieve-engine",
 	Summary:  "`sluice.dev/relieve` does not work with Cruise Control.",
 	Clusters: rule.OfSluice,
-	Check:    checkRelieveEngine,
+	Check:    checkRelieveWithCruiseControl,
 }
 
-func checkRelieveEngine(in input) []rule.Finding {
-	if _, there := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !there || !in.usesCruiseControl() {
+func checkRelieveWithCruiseControl(in input) []rule.Finding {
+	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !isSet || !in.sluiceUsesCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{
@@ -40,7 +45,7 @@ var balanceIgnored = rule.Rule[input]{
 }
 
 func checkBalanceIgnored(in input) []rule.Finding {
-	if _, there := in.rebalance.Annotations[apiv1.AnnotationBalance]; !there || !in.usesCruiseControl() {
+	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationBalance]; !isSet || !in.sluiceUsesCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{
@@ -65,15 +70,15 @@ func checkWithoutCruiseControl(in input) []rule.Finding {
 	if k == nil || policy.Owner() == moves.SluiceAlone || policy.StrimziRunsCruiseControl() {
 		return nil
 	}
-	instead := "annotate it with " + apiv1.AnnotationRebalanceRequest + "=full"
+	alternative := "annotate it with " + apiv1.AnnotationRebalanceRequest + "=full"
 	switch {
 	case in.mode() != apiv1.ModeFull:
-		instead = "use the command sluice rebalance"
+		alternative = "use the command sluice rebalance"
 	case policy.Owner() == moves.Strimzi:
-		instead = fmt.Sprintf("annotate it with %s=true and %s=full", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationRebalanceRequest)
+		alternative = fmt.Sprintf("annotate it with %s=true and %s=full", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationRebalanceRequest)
 	}
 	return []rule.Finding{{
 		Path: rule.ClusterLabelPath(), Value: k.Name,
-		Message: "Strimzi will not run this rebalance, because the Kafka has no spec.cruiseControl: " + instead + " instead",
+		Message: "Strimzi will not run this rebalance, because the Kafka has no spec.cruiseControl: " + alternative + " instead",
 	}}
 }

@@ -30,8 +30,8 @@ var diskWithGoals = rule.Rule[input]{
 	Check:   checkDiskWithGoals,
 }
 
-// checkDiskWithGoals refuses goals together with rebalanceDisk, because Cruise Control balances disks with its own goals and
-// rejects others.
+// checkDiskWithGoals refuses spec.goals together with spec.rebalanceDisk. Cruise Control has fixed goals for balancing the
+// disks within a broker, and rejects a request that lists goals too.
 func checkDiskWithGoals(in input) []rule.Finding {
 	if !in.rebalance.Spec.RebalanceDisk || len(in.rebalance.Spec.Goals) == 0 {
 		return nil

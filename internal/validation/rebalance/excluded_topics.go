@@ -14,11 +14,12 @@ var excludedTopics = rule.Rule[input]{
 	Check:   checkExcludedTopics,
 }
 
-// checkExcludedTopics only warns, because Cruise Control uses Java's regular expressions, which support more syntax than Go's.
+// checkExcludedTopics warns if spec.excludedTopics is not a valid Go regular expression. It does not refuse, because the
+// rebalance may be meant for Cruise Control, whose Java regular expressions support more syntax than Go's.
 func checkExcludedTopics(in input) []rule.Finding {
 	topics := in.rebalance.Spec.ExcludedTopics
 	_, err := placement.ParseTopics(topics)
-	if err == nil || in.usesCruiseControl() {
+	if err == nil || in.sluiceUsesCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{Path: field.NewPath("spec", "excludedTopics"), Value: words.Quote(topics), Message: err.Error()}}

@@ -27,6 +27,6 @@ func (in input) mode() string {
 	return in.rebalance.Spec.Mode
 }
 
-func (in input) movesBrokers() bool {
+func (in input) addsOrRemovesBrokers() bool {
 	return in.mode() == apiv1.ModeAddBrokers || in.mode() == apiv1.ModeRemoveBrokers
 }

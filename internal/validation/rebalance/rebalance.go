@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// input is what the rules read: the KafkaRebalance, and the other resources that it is compared with.
 type input struct {
 	rebalance *apiv1.KafkaRebalance
 	related   rule.Related
@@ -23,13 +24,13 @@ var rules = []rule.Rule[input]{
 	brokerUnknown,
 	volumesMissing,
 	diskWithGoals,
-	removesTooMany,
+	tooFewBrokersRemain,
 	settingNegative,
 	throttleLow,
 	excludedTopics,
-	shareIllegal,
-	relieveMode,
-	relieveEngine,
+	percentageIllegal,
+	relieveInWrongMode,
+	relieveWithCruiseControl,
 	balanceIgnored,
 	leadersOnly,
 	trafficIgnored,

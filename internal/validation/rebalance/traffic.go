@@ -19,7 +19,7 @@ var leadersOnly = rule.Rule[input]{
 // checkLeadersOnly refuses an invalid value of sluice.dev/leaders-only. It also refuses that annotation together with settings
 // that would copy data, because the user has asked to change only partition leaders.
 func checkLeadersOnly(in input) []rule.Finding {
-	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.plannedByCruiseControl()); err != nil {
+	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.isPlannedByCruiseControl()); err != nil {
 		return []rule.Finding{{
 			Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationLeadersOnly), Element: err.Error(),
 			Value: cmp.Or(in.rebalance.Annotations[apiv1.AnnotationLeadersOnly], `""`), Message: err.Error(),
@@ -28,10 +28,10 @@ func checkLeadersOnly(in input) []rule.Finding {
 	return nil
 }
 
-// plannedByCruiseControl reports whether Sluice or Strimzi is known to send the rebalance to Cruise Control.
-func (in input) plannedByCruiseControl() bool {
+// isPlannedByCruiseControl reports whether Sluice or Strimzi is known to send the rebalance to Cruise Control.
+func (in input) isPlannedByCruiseControl() bool {
 	k := in.related.Kafka
-	return in.usesCruiseControl() || k != nil && moves.PolicyOf(k).StrimziRunsCruiseControl()
+	return in.sluiceUsesCruiseControl() || k != nil && moves.PolicyOf(k).StrimziRunsCruiseControl()
 }
 
 var trafficIgnored = rule.Rule[input]{
@@ -42,10 +42,12 @@ var trafficIgnored = rule.Rule[input]{
 
 var trafficChoice = []rule.Choice{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, Otherwise: "the annotations of the Kafka apply"}}
 
+// checkTrafficIgnored warns if sluice.dev/traffic is invalid or has no effect. The annotation says whether Sluice's built-in
+// planner also balances the brokers' traffic, and overrides the annotation of the same name on the Kafka.
 func checkTrafficIgnored(in input) []rule.Finding {
 	value, why := in.rebalance.Annotations[apiv1.AnnotationTraffic], ""
 	switch {
-	case value != "" && in.plannedByCruiseControl():
+	case value != "" && in.isPlannedByCruiseControl():
 		why = "Cruise Control plans with its own metrics and goals"
 	case value == "true" && !kafkarebalance.WantsTraffic(in.rebalance, nil):
 		why = "disks are emptied and relieved by sizes alone"

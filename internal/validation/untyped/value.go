@@ -16,18 +16,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Value is a path in a resource, with the content at that path. A value of an unexpected type has no fields, items or text, and
-// is left for the schema check to report.
+// Value is a node in the decoded JSON of a resource, together with its path. The methods are safe on missing values and on
+// values of the wrong type: for example, Items of a string returns no items. The check against the CRD's schema reports such
+// values.
 type Value struct {
 	Path *field.Path
-	// element becomes the Element of a rule.Finding. It is like Path, but has the names of list items in place of their
-	// indexes, so that it stays the same when a list is reordered.
+	// element becomes the Element of a rule.Finding. It is like Path, but identifies list items by name instead of by index, as
+	// in .plugins[debezium].name, so that it stays the same when a list is reordered.
 	element string
 	content any
 }
 
-// maxName limits the length of the name that identifies a list item, because every value inside the item repeats that name.
-const maxName = 100
+// maxItemNameLength limits the length of a list item's name in Value.element, because every value inside the item repeats that
+// name.
+const maxItemNameLength = 100
 
 // Spec reads the JSON of a spec, which may be empty.
 func Spec(raw []byte) Value {
@@ -40,8 +42,8 @@ func Spec(raw []byte) Value {
 
 // Get returns a field, or a nested field as in "valueFrom.secretKeyRef". If the field is missing, the result still has its
 // path, and Exists returns false.
-func (v Value) Get(names string) Value {
-	for name := range strings.SplitSeq(names, ".") {
+func (v Value) Get(dottedPath string) Value {
+	for name := range strings.SplitSeq(dottedPath, ".") {
 		fields, _ := v.content.(map[string]any)
 		v = Value{Path: v.Path.Child(name), element: v.element + "." + name, content: fields[name]}
 	}
@@ -66,14 +68,15 @@ func (v Value) Key(key string) Value {
 	return Value{Path: v.Path.Key(key), element: v.element + "[" + key + "]", content: fields[key]}
 }
 
-// Items returns the items of a list. name is the field, in the syntax of Get, whose text identifies an item; it may be empty.
-func (v Value) Items(name string) []Value {
+// Items returns the items of a list. nameField is the field that identifies an item in findings, such as "name" or
+// "source.alias". It may be empty.
+func (v Value) Items(nameField string) []Value {
 	list, _ := v.content.([]any)
 	items := make([]Value, len(list))
 	for i, content := range list {
 		items[i] = Value{Path: v.Path.Index(i), element: v.element, content: content}
-		if name != "" {
-			items[i].element += "[" + words.CutEnd(items[i].Get(name).Text(), maxName) + "]"
+		if nameField != "" {
+			items[i].element += "[" + words.CutEnd(items[i].Get(nameField).Text(), maxItemNameLength) + "]"
 		}
 	}
 	return items
@@ -126,14 +129,14 @@ func (v Value) JSON() *apiextensionsv1.JSON {
 	return &apiextensionsv1.JSON{Raw: raw}
 }
 
-// Refuse returns a refusal of the value, or of its absence.
+// Refuse returns a finding that refuses the resource because of this value, or because the value is missing.
 func (v Value) Refuse(message string) rule.Finding {
 	f := v.Warn(message)
 	f.Severity = rule.Refuse
 	return f
 }
 
-// Warn returns a warning about the value, or about its absence.
+// Warn is like Refuse, but the finding is only a warning.
 func (v Value) Warn(message string) rule.Finding {
 	f := rule.Finding{Path: v.Path, Element: v.element, Message: message}
 	switch {

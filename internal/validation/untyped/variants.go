@@ -22,31 +22,32 @@ type Variant struct {
 	Ignores []string
 }
 
-// Check refuses the fields that an object lacks for its type, and warns about the fields that its type ignores. It returns nil
-// if the object does not exist.
+// Check returns a refusal for each required field that the object lacks, and a warning for each field that is set although the
+// object's type ignores it. It returns nil if the object does not exist.
 func (all Variants) Check(v Value) []rule.Finding {
 	if !v.Exists() {
 		return nil
 	}
-	name := v.Get("type").Text()
-	variant := all[name]
+	typeName := v.Get("type").Text()
+	variant := all[typeName]
 	var found []rule.Finding
-	need := func(field Value) {
-		found = append(found, field.Refuse(fmt.Sprintf("Strimzi rejects the type %s without it: set it", words.Quote(name))))
+	refuseMissing := func(field Value) {
+		found = append(found, field.Refuse(fmt.Sprintf("Strimzi rejects the type %s without it: set it", words.Quote(typeName))))
 	}
 	for _, path := range variant.Needs {
 		if field := v.Get(path); !field.Exists() {
-			need(field)
+			refuseMissing(field)
 		}
 	}
 	for _, path := range variant.NeedsText {
 		if field := v.Get(path); field.IsEmpty() {
-			need(field)
+			refuseMissing(field)
 		}
 	}
 	for _, field := range variant.Ignores {
 		if v.Has(field) {
-			found = append(found, v.Get(field).Warn(fmt.Sprintf("Strimzi ignores it with the type %s: remove it, or change the type", words.Quote(name))))
+			found = append(found, v.Get(field).Warn(fmt.Sprintf("Strimzi ignores it with the type %s: remove it, or change the type",
+				words.Quote(typeName))))
 		}
 	}
 	return found

@@ -16,9 +16,9 @@ var aclIncomplete = rule.Rule[input]{
 	Check:   checkACLs,
 }
 
-// resources are the ACL resource types that need a name. Strimzi rejects a missing name (SimpleAclRuleResource), and Kafka
-// rejects an empty name (AclControlManager).
-var resources = untyped.Variants{
+// namedResourceTypes are the ACL resource types that need a name. Strimzi rejects a missing name (SimpleAclRuleResource), and
+// Kafka rejects an empty name (AclControlManager).
+var namedResourceTypes = untyped.Variants{
 	"topic":           {NeedsText: []string{"name"}},
 	"group":           {NeedsText: []string{"name"}},
 	"transactionalId": {NeedsText: []string{"name"}},
@@ -27,11 +27,11 @@ var resources = untyped.Variants{
 func checkACLs(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, acl := range in.spec.Get("authorization.acls").Items("resource.name") {
-		found = append(found, resources.Check(acl.Get("resource"))...)
-		switch one, many := acl.Has("operation"), acl.Has("operations"); {
-		case one && many:
+		found = append(found, namedResourceTypes.Check(acl.Get("resource"))...)
+		switch hasOperation, hasOperations := acl.Has("operation"), acl.Has("operations"); {
+		case hasOperation && hasOperations:
 			found = append(found, acl.Get("operation").Refuse("Strimzi rejects it beside operations: move it to that list"))
-		case !one && !many:
+		case !hasOperation && !hasOperations:
 			found = append(found, acl.Get("operations").Refuse("Strimzi rejects an ACL without operations: list them, as in [Read, Describe]"))
 		}
 	}
@@ -44,29 +44,29 @@ var withoutAuthorization = rule.Rule[input]{
 	Check:   checkWithoutAuthorization,
 }
 
-// aclSwitches maps a type of spec.kafka.authorization to the boolean field that must be true for Strimzi's user operator to
+// aclSupportFields maps a type of spec.kafka.authorization to the boolean field that must be true for Strimzi's user operator to
 // accept ACLs (supportsAdminApi of KafkaAuthorization in Strimzi's API).
-var aclSwitches = map[string]string{"custom": "supportsAdminApi", "keycloak": "delegateToKafkaAcls"}
+var aclSupportFields = map[string]string{"custom": "supportsAdminApi", "keycloak": "delegateToKafkaAcls"}
 
 // checkWithoutAuthorization warns if a user has ACLs that its Kafka does not support. It does not refuse, because an update
 // that enables authorization in the Kafka may be applied after the user.
 func checkWithoutAuthorization(in input) []rule.Finding {
-	kafka, wanted := in.related.Kafka, in.spec.Get("authorization.type")
-	if kafka == nil || !wanted.Exists() {
+	kafka, authorizationType := in.related.Kafka, in.spec.Get("authorization.type")
+	if kafka == nil || !authorizationType.Exists() {
 		return nil
 	}
-	fix := missingForACLs(kafka)
+	fix := missingACLSetting(kafka)
 	if fix == "" {
 		return nil
 	}
-	f := wanted.Warn(fmt.Sprintf("Kafka %s does not support ACLs, so the user operator rejects the user: set its %s, or remove this",
+	f := authorizationType.Warn(fmt.Sprintf("Kafka %s does not support ACLs, so the user operator rejects the user: set its %s, or remove this",
 		words.Quote(kafka.Name), fix))
 	f.Path = in.spec.Get("authorization").Path
 	return []rule.Finding{f}
 }
 
-// missingForACLs returns the setting that a Kafka needs to support ACLs, or an empty string if it already supports them.
-func missingForACLs(kafka *apiv1.Kafka) string {
+// missingACLSetting returns the setting that a Kafka needs to support ACLs, or an empty string if it already supports them.
+func missingACLSetting(kafka *apiv1.Kafka) string {
 	const simple = "spec.kafka.authorization.type to simple"
 	if kafka.Spec.Kafka.Authorization == nil {
 		return simple
@@ -74,9 +74,9 @@ func missingForACLs(kafka *apiv1.Kafka) string {
 	authorization := untyped.Spec(kafka.Spec.Kafka.Authorization.Raw)
 	kind := authorization.Get("type").Text()
 	// A user operator that is deployed separately from the Kafka has its own setting for ACL support, so the fields in
-	// aclSwitches do not matter for it.
+	// aclSupportFields do not matter for it. Sluice deploys no user operator for a Kafka that it runs (HandedOver).
 	standalone := !kafka.Spec.HasUserOperator() || kafka.HandedOver()
-	switch field := aclSwitches[kind]; {
+	switch field := aclSupportFields[kind]; {
 	case kind == "opa":
 		return simple
 	case field == "" || standalone || authorization.Get(field).IsTrue():

@@ -17,16 +17,16 @@ var authentication = rule.Rule[input]{
 	Check: checkAuthentication,
 }
 
-// maxCommonName is the maximum length of the common name in an X.509 certificate (ub-common-name in RFC 5280). A TLS user's
+// maxCommonNameLength is the maximum length of the common name in an X.509 certificate (ub-common-name in RFC 5280). A TLS user's
 // name becomes the common name of its certificate.
-const maxCommonName = 64
+const maxCommonNameLength = 64
 
-var withoutPassword = untyped.Variants{
+var typesWithoutPassword = untyped.Variants{
 	"tls":          {Ignores: []string{"password"}},
 	"tls-external": {Ignores: []string{"password"}},
 }
 
-var withPassword = untyped.Variants{
+var typesWithPassword = untyped.Variants{
 	"scram-sha-512": {NeedsText: []string{"password.valueFrom.secretKeyRef.name", "password.valueFrom.secretKeyRef.key"}},
 }
 
@@ -34,14 +34,15 @@ var withPassword = untyped.Variants{
 // user's name fits into a certificate. It follows KafkaUserModel in Strimzi's user operator.
 func checkAuthentication(in input) []rule.Finding {
 	auth := in.spec.Get("authentication")
-	found := withoutPassword.Check(auth)
+	found := typesWithoutPassword.Check(auth)
 	if auth.Has("password") {
-		found = append(found, withPassword.Check(auth)...)
+		found = append(found, typesWithPassword.Check(auth)...)
 	}
-	if name := in.user.Name; auth.Get("type").Text() == "tls" && len(name) > maxCommonName {
+	if name := in.user.Name; auth.Get("type").Text() == "tls" && len(name) > maxCommonNameLength {
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: name,
-			Message: fmt.Sprintf("it has %d characters, and the name in a certificate can have %d: use a shorter one", len(name), maxCommonName),
+			Message: fmt.Sprintf("it has %d characters, and the name in a certificate can have %d: use a shorter one",
+				len(name), maxCommonNameLength),
 		})
 	}
 	return found

@@ -8,17 +8,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-var quota = rule.Rule[input]{
+var quotaOutOfRange = rule.Rule[input]{
 	Name:    "user-quota",
 	Summary: "A quota must be greater than 0. Byte rates and the request percentage must be less than 2³¹.",
 	Reads:   rule.ReadsValue,
 	Check:   checkQuotas,
 }
 
-// quotas has the largest value of each quota, which follows from its Java type in Strimzi's KafkaUserQuotas.
-var quotas = []struct {
-	name string
-	most float64
+// quotaMaximums has the largest value of each quota, which follows from its Java type in Strimzi's KafkaUserQuotas.
+var quotaMaximums = []struct {
+	name    string
+	maximum float64
 }{
 	{"producerByteRate", math.MaxInt32}, {"consumerByteRate", math.MaxInt32}, {"requestPercentage", math.MaxInt32},
 	{"controllerMutationRate", math.MaxFloat64},
@@ -32,7 +32,7 @@ func checkQuotas(in input) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	for _, q := range quotas {
+	for _, q := range quotaMaximums {
 		value := in.spec.Get("quotas").Get(q.name)
 		switch n, ok := value.Number(); {
 		case !ok:
@@ -40,8 +40,9 @@ func checkQuotas(in input) []rule.Finding {
 			found = append(found, value.Warn("with KRaft, Kafka rejects a quota of 0: raise it, or remove it for no limit"))
 		case n == 0:
 			found = append(found, value.Refuse("Kafka rejects a quota of 0: raise it, or remove it for no limit"))
-		case n > q.most:
-			found = append(found, value.Refuse(fmt.Sprintf("the user operator cannot read a number above %.0f: lower it, or remove it for no limit", q.most)))
+		case n > q.maximum:
+			found = append(found, value.Refuse(fmt.Sprintf("the user operator cannot read a number above %.0f: lower it, or remove it for no limit",
+				q.maximum)))
 		}
 	}
 	return found

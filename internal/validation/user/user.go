@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
+// input is what the rules read: the KafkaUser, its decoded spec, and the other resources that it is compared with.
 type input struct {
 	user    *untyped.Object
 	spec    untyped.Value
@@ -24,15 +25,15 @@ var rules = []rule.Rule[input]{
 	authentication,
 	aclIncomplete,
 	withoutAuthorization,
-	quota,
+	quotaOutOfRange,
 }
 
 // Validate returns the findings for a user; old is nil on creation.
 func Validate(user, old *untyped.Object, related rule.Related) rule.Result {
 	return rule.Changes(user, old, old != nil, func(u, _ *untyped.Object) []rule.Finding {
 		in := input{user: u, spec: untyped.Spec(u.Spec.Raw), related: related}
-		secret := component.Spec{Path: in.spec.Path, Template: in.spec.Get("template").JSON()}
-		return slices.Concat(rule.Run(rules, in), component.Check(secret), component.CheckLabels(u), pause.Check(u.Annotations))
+		secretTemplate := component.Spec{Path: in.spec.Path, Template: in.spec.Get("template").JSON()}
+		return slices.Concat(rule.Run(rules, in), component.Check(secretTemplate), component.CheckLabels(u), pause.Check(u.Annotations))
 	})
 }
 

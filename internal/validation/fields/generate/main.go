@@ -24,13 +24,14 @@ import (
 
 // Versions of Strimzi whose fields are read.
 const (
-	newest = "1.2.0"
-	// last is the last version that serves v1beta2.
-	last = "0.51.0"
+	// v1Release is the release from which the schemas of API version v1 are read.
+	v1Release = "1.2.0"
+	// v1beta2Release is the last release that serves v1beta2.
+	v1beta2Release = "0.51.0"
 )
 
-// files are the names of the CRD files in Strimzi's repository.
-var files = []string{
+// crdFiles are the names of the CRD files in Strimzi's repository.
+var crdFiles = []string{
 	"040-Crd-kafka.yaml", "041-Crd-kafkaconnect.yaml", "043-Crd-kafkatopic.yaml",
 	"044-Crd-kafkauser.yaml", "045-Crd-kafkanodepool.yaml", "046-Crd-kafkabridge.yaml",
 	"047-Crd-kafkaconnector.yaml", "048-Crd-kafkamirrormaker2.yaml", "049-Crd-kafkarebalance.yaml",
@@ -50,14 +51,14 @@ func main() {
 type schema = apiextensionsv1.JSONSchemaProps
 
 func run(clone, file string) error {
-	w := writer{names: map[string]string{}, taken: map[string]bool{}}
+	w := tableWriter{namesByText: map[string]string{}, usedNames: map[string]bool{}}
 	for _, name := range []string{"any", "boolean", "integer", "intOrString", "number", "object", "string"} {
-		w.names[name], w.taken[name] = name, true
+		w.namesByText[name], w.usedNames[name] = name, true
 	}
-	fmt.Fprintln(&w.out, "Strimzi", newest, last)
-	for _, from := range []struct{ strimzi, version string }{{newest, "v1"}, {last, "v1beta2"}} {
-		for _, f := range files {
-			kind, root, err := read(clone, from.strimzi, f, from.version)
+	fmt.Fprintln(&w.out, "Strimzi", v1Release, v1beta2Release)
+	for _, from := range []struct{ strimzi, version string }{{v1Release, "v1"}, {v1beta2Release, "v1beta2"}} {
+		for _, f := range crdFiles {
+			kind, root, err := readSchema(clone, from.strimzi, f, from.version)
 			if err != nil {
 				return err
 			}
@@ -71,37 +72,37 @@ func run(clone, file string) error {
 	return os.WriteFile(file, w.out.Bytes(), 0o644)
 }
 
-// read returns the schema of a resource in a version of the API, with spec as its only field.
-func read(clone, strimzi, file, version string) (kind string, root schema, err error) {
-	raw, err := exec.Command("git", "-C", clone, "show", strimzi+":install/cluster-operator/"+file).Output()
+// readSchema returns the schema of a resource in a version of the API, with spec as its only field.
+func readSchema(clone, release, file, apiVersion string) (kind string, root schema, err error) {
+	raw, err := exec.Command("git", "-C", clone, "show", release+":install/cluster-operator/"+file).Output()
 	if err != nil {
-		return "", root, fmt.Errorf("reading %s of Strimzi %s in %s: %w", file, strimzi, clone, err)
+		return "", root, fmt.Errorf("reading %s of Strimzi %s in %s: %w", file, release, clone, err)
 	}
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(raw, &crd); err != nil {
-		return "", root, fmt.Errorf("%s of Strimzi %s: %w", file, strimzi, err)
+		return "", root, fmt.Errorf("%s of Strimzi %s: %w", file, release, err)
 	}
 	for _, v := range crd.Spec.Versions {
-		if v.Name == version {
+		if v.Name == apiVersion {
 			root = *v.Schema.OpenAPIV3Schema
 			root.Properties = map[string]schema{"spec": root.Properties["spec"]}
 			return crd.Spec.Names.Kind, root, nil
 		}
 	}
-	return "", root, fmt.Errorf("%s of Strimzi %s has no version %s", file, strimzi, version)
+	return "", root, fmt.Errorf("%s of Strimzi %s has no version %s", file, release, apiVersion)
 }
 
-// writer builds the table. It writes one named line for each distinct shape, which is a type with its constraints and fields.
+// tableWriter builds the table. It writes one named line for each distinct shape, which is a type with its constraints and fields.
 // Fields that have the same shape refer to the same line.
-type writer struct {
-	out   bytes.Buffer
-	names map[string]string // the name of each written line, by the text that follows the name
-	taken map[string]bool
+type tableWriter struct {
+	out         bytes.Buffer
+	namesByText map[string]string // the name of each written line, by the text that follows the name
+	usedNames   map[string]bool
 }
 
-// shape returns the name of the line that describes the value of a field, and writes that line if it is new. For a list without
-// constraints, it returns "[]" and the name of the items' line.
-func (w *writer) shape(field string, s schema) (string, error) {
+// defineShape returns the name of the line that describes the value of a field, and writes that line if it is new. A list
+// without constraints gets no line of its own: its name is "[]" followed by the name of its items' line, as in []string.
+func (w *tableWriter) defineShape(field string, s schema) (string, error) {
 	text, err := w.describe(field, s)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", field, err)
@@ -109,33 +110,33 @@ func (w *writer) shape(field string, s schema) (string, error) {
 	if item, ok := strings.CutPrefix(text, "array of="); ok && !strings.Contains(item, " ") {
 		return "[]" + item, nil
 	}
-	if known, ok := w.names[text]; ok {
+	if known, ok := w.namesByText[text]; ok {
 		return known, nil
 	}
 	unique := field
-	for n := 2; w.taken[unique]; n++ {
+	for n := 2; w.usedNames[unique]; n++ {
 		unique = fmt.Sprintf("%s%d", field, n)
 	}
-	w.names[text], w.taken[unique] = unique, true
+	w.namesByText[text], w.usedNames[unique] = unique, true
 	fmt.Fprintln(&w.out, unique, text)
 	return unique, nil
 }
 
 // describe returns the line for a schema, without the name at its start.
-func (w *writer) describe(field string, s schema) (string, error) {
-	if err := expressible(s); err != nil {
+func (w *tableWriter) describe(field string, s schema) (string, error) {
+	if err := checkExpressible(s); err != nil {
 		return "", err
 	}
-	parts := append([]string{typeOf(s)}, limits(s)...)
-	if inside := element(s); inside != nil {
-		name, err := w.shape(field, *inside)
+	parts := append([]string{typeOf(s)}, constraints(s)...)
+	if inside := elementSchema(s); inside != nil {
+		name, err := w.defineShape(field, *inside)
 		if err != nil {
 			return "", err
 		}
 		parts = append(parts, "of="+name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
-		value, err := w.shape(name, s.Properties[name])
+		value, err := w.defineShape(name, s.Properties[name])
 		if err != nil {
 			return "", err
 		}
@@ -160,8 +161,8 @@ func typeOf(s schema) string {
 	return s.Type
 }
 
-// element returns the schema of the items of a list, or of the values of a map.
-func element(s schema) *schema {
+// elementSchema returns the schema of the items of a list, or of the values of a map.
+func elementSchema(s schema) *schema {
 	switch {
 	case s.Items != nil:
 		return s.Items.Schema
@@ -171,8 +172,8 @@ func element(s schema) *schema {
 	return nil
 }
 
-// limits returns what a schema requires besides a type and fields.
-func limits(s schema) []string {
+// constraints returns what a schema requires besides a type and fields, as key=value pairs such as minimum=9092.
+func constraints(s schema) []string {
 	var all, values, choices []string
 	add := func(set bool, key string, value func() any) {
 		if set {
@@ -197,17 +198,18 @@ func limits(s schema) []string {
 	return all
 }
 
-// expressible returns an error if a schema requires something that the table would leave out.
-func expressible(s schema) error {
-	if inside := element(s); s.AdditionalProperties != nil && inside != nil && len(inside.Properties) > 0 {
+// checkExpressible returns an error if a schema requires something that the table would leave out.
+func checkExpressible(s schema) error {
+	if inside := elementSchema(s); s.AdditionalProperties != nil && inside != nil && len(inside.Properties) > 0 {
 		return errors.New("the table cannot express a map whose values have fields")
 	}
 	if len(s.Properties) > 0 && s.XPreserveUnknownFields != nil {
 		return errors.New("the table cannot express an object with both known and other fields")
 	}
-	if !oneFieldEach(s.OneOf) {
+	if !requiresOneFieldEach(s.OneOf) {
 		return errors.New("the table cannot express this oneOf")
 	}
+	// Clear everything that the table expresses or can ignore. Whatever is left in s would be lost.
 	if s.XIntOrString {
 		s.AnyOf = nil // anyOf only repeats that the value is an integer or a string
 	}
@@ -224,9 +226,9 @@ func expressible(s schema) error {
 	return nil
 }
 
-// oneFieldEach reports whether each alternative of a oneOf requires exactly one field, which is the only form that the table
-// can express. It also accepts a oneOf whose only alternative requires no field, because that allows everything.
-func oneFieldEach(choices []schema) bool {
+// requiresOneFieldEach reports whether each alternative of a oneOf requires exactly one field, which is the only form that the
+// table can express. It also accepts a oneOf whose only alternative requires no field, because that allows everything.
+func requiresOneFieldEach(choices []schema) bool {
 	return !slices.ContainsFunc(choices, func(c schema) bool {
 		return len(c.Required) > 1 || len(c.Required) == 0 && len(choices) > 1
 	})
