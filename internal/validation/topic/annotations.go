@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topicChoices are the topic annotations with a fixed set of values, which are case-insensitive.
-var topicChoices = []rule.Choice{
+// annotationChoices are the KafkaTopic annotations that accept only a fixed set of values. Sluice ignores the case of a value.
+var annotationChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationManaged, Values: rule.TrueOrFalse, Otherwise: "the topic is managed, and deleted with this resource"},
 	pause.Choice,
 	{
@@ -28,7 +28,8 @@ var annotationValue = rule.Rule[input]{
 }
 
 func checkAnnotationValue(in input) []rule.Finding {
-	found := rule.CheckChoices(in.topic.Annotations, topicChoices, strings.EqualFold)
+	found := rule.CheckChoices(in.topic.Annotations, annotationChoices, strings.EqualFold)
+	// Sluice treats a value such as "False" as unmanaged, but Strimzi recognizes only the exact text "false".
 	if value := in.topic.Annotations[apiv1.AnnotationManaged]; !in.topic.Managed() && effective.MayBeManaged(in.topic) {
 		found = append(found, rule.Finding{
 			Path: rule.AnnotationPath(apiv1.AnnotationManaged), Element: apiv1.AnnotationManaged, Value: value,

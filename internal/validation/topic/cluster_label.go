@@ -24,6 +24,6 @@ func checkClusterLabelMissing(in input) []rule.Finding {
 }
 
 var clusterLabelUnknown = rule.Rule[input]{
-	Name:  rule.ClusterLabelUnknown, // the rule's summary and properties are in package nodepool
+	Name:  rule.ClusterLabelUnknown, // package nodepool has a rule of the same name, which provides the Summary
 	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.topic, in.related) },
 }

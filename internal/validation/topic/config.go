@@ -29,7 +29,7 @@ var configShape = rule.Rule[input]{
 func checkConfigShape(in input) []rule.Finding {
 	var found []rule.Finding
 	config := in.topic.Spec.Config
-	for _, key := range in.options {
+	for _, key := range in.configKeys {
 		why := ""
 		switch kafkaoption.ShapeOf(config[key]) {
 		case kafkaoption.ShapeNull:
@@ -54,18 +54,18 @@ func checkConfigShape(in input) []rule.Finding {
 	return found
 }
 
-var optionValue = rule.Rule[input]{
+var invalidConfigValue = rule.Rule[input]{
 	Name: "topic-option-value",
 	Summary: "A topic config has a value that is invalid in the cluster's Kafka version. If the version is unknown, the value must be valid in at " +
 		"least one supported version. For an external cluster, the rule only warns, unless a numeric config has a non-numeric value.",
 	Reads: rule.ReadsValue,
-	Check: checkOptionValue,
+	Check: checkInvalidConfigValue,
 }
 
-func checkOptionValue(in input) []rule.Finding {
+func checkInvalidConfigValue(in input) []rule.Finding {
 	var found []rule.Finding
 	config := in.topic.Spec.Config
-	for _, key := range in.options {
+	for _, key := range in.configKeys {
 		value, err := kafkaoption.Render(config[key])
 		switch {
 		case err == nil:
@@ -87,52 +87,60 @@ func checkOptionValue(in input) []rule.Finding {
 	return found
 }
 
-var optionUnknown = rule.Rule[input]{
+var unknownConfig = rule.Rule[input]{
 	Name:    "topic-option-unknown",
 	Summary: "Kafka has no topic config with this name, and would reject the topic. If the Kafka version is unknown or no config has a similar name, the rule warns instead of refusing. An external cluster may support additional configs.",
 	Reads:   rule.ReadsValue,
-	Check:   checkOptionUnknown,
+	Check:   checkUnknownConfig,
 }
 
-func checkOptionUnknown(in input) []rule.Finding {
-	certain := in.knowsOptions()
-	leftAlone := topicplan.UnmanagedOptions(in.topic)
-	return in.unknownOptions(in.options, in.versions.Open, func(key string) rule.Finding {
+// checkUnknownConfig reports the keys of spec.config that are not topic configs. It refuses a key only if the configs that the
+// cluster supports are known for certain, and the operator manages the key. Otherwise it warns.
+func checkUnknownConfig(in input) []rule.Finding {
+	knowsAllConfigs := in.knowsSupportedConfigs()
+	unmanagedConfigs := topicplan.UnmanagedOptions(in.topic)
+	return in.unknownConfigFindings(in.configKeys, in.versions.Open, func(key string) rule.Finding {
 		f := rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(in.topic.Spec.Config[key])}
-		if _, listed := slices.BinarySearch(leftAlone, strings.ToLower(key)); certain && !listed && in.opts.Alterable.Allows(key) {
+		if _, isUnmanaged := slices.BinarySearch(unmanagedConfigs, strings.ToLower(key)); knowsAllConfigs && !isUnmanaged &&
+			in.opts.Alterable.Allows(key) {
 			f.Severity = rule.Refuse
 		}
 		return f
 	})
 }
 
-// knowsOptions reports whether it is certain which topic configs the topic's Kafka supports. It is not certain with a custom
-// image, which may have additional configs, or while an upgrade is pending.
-func (in input) knowsOptions() bool {
+// knowsSupportedConfigs reports whether it is certain which topic configs the topic's Kafka supports. That requires an exact
+// Kafka version. Even then, it is not certain for an external cluster or a custom image, which may have additional configs, or
+// while an upgrade is pending.
+func (in input) knowsSupportedConfigs() bool {
 	k := in.related.Kafka
 	return in.versions.Exact() && !in.related.External && (k == nil || k.Spec.Kafka.Image == "" &&
 		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.Named))
 }
 
-// unknownOptions returns a finding for each config name that Kafka does not know. With onlySimilar, it reports only the names
-// that resemble a known config. findingOf builds the finding, to which the message is then added.
-func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(name string) rule.Finding) []rule.Finding {
+// unknownConfigFindings returns a finding for each config name that Kafka does not know. If onlySimilar is true, it reports
+// only likely typos, which are names that resemble a known config. newFinding creates each finding without its message.
+func (in input) unknownConfigFindings(
+	names []string, onlySimilar bool, newFinding func(name string) rule.Finding,
+) []rule.Finding {
 	var found []rule.Finding
-	compared := 0
+	unknownCount := 0
 	for _, name := range names {
 		if !in.versions.Unknown(kafkaoption.TopicOptions, name) {
 			continue
 		}
 		fix := ""
-		if compared++; compared <= kafkaoption.MaxFixes {
-			fix = in.fix(name)
+		if unknownCount++; unknownCount <= kafkaoption.MaxFixes {
+			fix = in.suggestFix(name)
 		}
 		if onlySimilar && fix == "" {
 			continue
 		}
-		f := findingOf(name)
+		f := newFinding(name)
+		// No supported Kafka version has this config or a similar one, so the name is probably not a typo. The cluster's image
+		// may have a Kafka with additional configs.
 		if fix == "" && kafkaoption.VersionsOf("").Unknown(kafkaoption.TopicOptions, name) {
-			f.Severity = rule.Warn // the cluster's image may have a Kafka with additional configs
+			f.Severity = rule.Warn
 		}
 		if in.related.External {
 			f.Message = "not a topic option of the supported versions of Apache Kafka: check that this cluster has it" + fix
@@ -144,15 +152,15 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 	return found
 }
 
-// fix suggests a replacement for an unknown config name, or returns an empty string if no name is similar. For an external
-// cluster it never suggests a removal, because the name may be a valid config of a Kafka-compatible service, and removing it
-// would reset that config.
-func (in input) fix(name string) string {
+// suggestFix returns advice to append to the message about an unknown config name, such as "; did you mean retention.ms?", or
+// "" if it has none. For an external cluster it never advises removing the config. The name may be valid in a Kafka-compatible
+// service, and removing it would reset that config.
+func (in input) suggestFix(name string) string {
 	if !in.related.External {
 		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
 	}
-	if like, _ := kafkaoption.Meant(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); like != "" {
-		return "; did you mean " + like + "?"
+	if similarName, _ := kafkaoption.Meant(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); similarName != "" {
+		return "; did you mean " + similarName + "?"
 	}
 	return ""
 }

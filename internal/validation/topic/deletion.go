@@ -28,13 +28,15 @@ func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result
 	return rule.NewResult(rule.Run(deletionRules, input{topic: topic, related: related}))
 }
 
+// checkProtectedDeletion refuses to delete a KafkaTopic if that could delete a protected topic in Kafka. Several KafkaTopics
+// can name the same topic. The "protector" is the KafkaTopic among them that has sluice.dev/deletion-policy: protect.
 func checkProtectedDeletion(in input) []rule.Finding {
 	t := in.topic
 	if !effective.MayBeManaged(t) || t.DeletionTimestamp != nil {
 		return nil
 	}
 	f := rule.Finding{Severity: rule.Refuse, Forbidden: true, Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}}}
-	switch protector := protectorAmong(t, duplicatesOf(t, in.related.Topics)); {
+	switch protector := findProtector(t, duplicatesOf(t, in.related.Topics)); {
 	case protector == t:
 		f.Path, f.Value = rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), apiv1.DeletionPolicyProtect
 		f.Message = fmt.Sprintf("the topic %s is protected from deletion: to delete it with all its records, first remove this annotation in a separate change", t.ClaimedName())
@@ -42,8 +44,8 @@ func checkProtectedDeletion(in input) []rule.Finding {
 			f.Message += fmt.Sprintf(`; to keep the topic, first write %s: "false" in lowercase`, apiv1.AnnotationManaged)
 		}
 	case protector == nil, in.related.Guarded():
-		return nil
-	case neverApplied(t, protector):
+		return nil // the topic is unprotected, or only Sluice's controller writes to it and enforces the protection itself
+	case wasNeverManaged(t, protector):
 		return nil
 	default:
 		// Another KafkaTopic protects the same topic, but Strimzi deletes the topic without looking for other KafkaTopics that
@@ -55,8 +57,9 @@ func checkProtectedDeletion(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// neverApplied reports whether the topic operator has never managed t, and so ignores its deletion. The evidence is that t has
-// no finalizer, although the operator has put its finalizer on other, a KafkaTopic for the same topic.
-func neverApplied(t, other *apiv1.KafkaTopic) bool {
+// wasNeverManaged reports whether the topic operator has never managed t, and so ignores its deletion. other is a second
+// KafkaTopic for the same topic. If other has the topic finalizer, the operator uses finalizers, and would have added one to t
+// too.
+func wasNeverManaged(t, other *apiv1.KafkaTopic) bool {
 	return len(t.Finalizers) == 0 && slices.Contains(other.Finalizers, apiv1.FinalizerTopic)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var duplicate = rule.Rule[input]{
+var duplicateTopic = rule.Rule[input]{
 	Name:           "topic-duplicate",
 	Summary:        "Another KafkaTopic already manages the topic.",
 	AlwaysEnforced: "the resource would take over another tenant's topic",
@@ -35,12 +35,12 @@ func checkDuplicate(in input) []rule.Finding {
 	}}
 }
 
-// HasDuplicate reports whether another resource names the topic of t.
+// HasDuplicate reports whether topics has another KafkaTopic for the same Kafka topic as t.
 func HasDuplicate(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) bool {
 	return len(duplicatesOf(t, topics)) > 0
 }
 
-// duplicatesOf returns the other resources that name the topic of t, whether they are managed or not.
+// duplicatesOf returns the other KafkaTopics for the same Kafka topic as t, oldest first, whether they are managed or not.
 func duplicatesOf(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) (others []*apiv1.KafkaTopic) {
 	for i := range topics {
 		o := &topics[i]
@@ -48,31 +48,32 @@ func duplicatesOf(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) (others []*api
 			others = append(others, o)
 		}
 	}
-	slices.SortFunc(others, olderTopic)
+	slices.SortFunc(others, compareOldestFirst)
 	return others
 }
 
-// oldestManagingResource returns the oldest managed KafkaTopic whose topic name matches, not counting the validated resource.
+// oldestManagingResource returns the oldest managed KafkaTopic in others whose topic name satisfies matches, or nil. It skips
+// the KafkaTopic that is being validated.
 func oldestManagingResource(in input, others []apiv1.KafkaTopic, matches func(topicName string) bool) *apiv1.KafkaTopic {
-	var first *apiv1.KafkaTopic
+	var oldest *apiv1.KafkaTopic
 	for i := range others {
 		o := &others[i]
 		switch {
 		case o.Namespace == in.topic.Namespace && o.Name == in.topic.Name,
-			// Skip the topics of other clusters. If an update changes the cluster label, the old version of the resource is
-			// validated too, but with the related topics of the new cluster.
+			// Skip the topics of other clusters. They occur when an update changes the cluster label: the old version of the
+			// resource is validated too, while others has the topics of the new cluster.
 			o.Labels[apiv1.LabelCluster] != in.topic.Labels[apiv1.LabelCluster],
 			o.DeletionTimestamp != nil, !effective.MayBeManaged(o), !matches(o.ClaimedName()):
 			continue
 		}
-		if first == nil || olderTopic(o, first) < 0 {
-			first = o
+		if oldest == nil || compareOldestFirst(o, oldest) < 0 {
+			oldest = o
 		}
 	}
-	return first
+	return oldest
 }
 
-func olderTopic(a, b *apiv1.KafkaTopic) int {
+func compareOldestFirst(a, b *apiv1.KafkaTopic) int {
 	return cmp.Or(
 		a.CreationTimestamp.Compare(b.CreationTimestamp.Time),
 		cmp.Compare(a.Namespace, b.Namespace),
@@ -80,7 +81,7 @@ func olderTopic(a, b *apiv1.KafkaTopic) int {
 	)
 }
 
-// qualifiedName returns namespace/name, or only the name if the namespace is unknown, as it can be in a file.
+// qualifiedName returns namespace/name, or only the name if the namespace is unknown, as in a manifest that omits it.
 func qualifiedName(t *apiv1.KafkaTopic) string {
 	if t.Namespace == "" {
 		return t.Name

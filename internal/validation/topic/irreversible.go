@@ -15,9 +15,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// irreversibleRules warn about valid changes that cannot be undone. Unlike other rules, they compare the new state with the old
-// state, which comes from the old resource or from Kafka itself.
-var irreversibleRules = []rule.Rule[update]{
+// irreversibleRules report valid changes that cannot be undone. Most of them warn about a "loss", which is a config change that
+// can make Kafka delete records, such as a shorter retention. The rules compare the new resource with the old resource, or with
+// the topic in Kafka if its configs were read.
+var irreversibleRules = []rule.Rule[topicUpdate]{
 	lossRule("topic-retention-shorter", "The effective `retention.ms` decreases, so Kafka deletes older records. Removing the config has the same "+
 		"effect if the cluster's default is shorter.", loss.ShorterRetention),
 	lossRule("topic-retention-smaller", "The effective `retention.bytes` decreases, so Kafka deletes the oldest records of each partition "+
@@ -36,38 +37,41 @@ var irreversibleRules = []rule.Rule[update]{
 	protectedChange,
 }
 
-// update is the input of irreversibleRules.
-type update struct {
+// topicUpdate is the input of irreversibleRules.
+type topicUpdate struct {
 	input
 	// duplicates are the other resources that name the same topic, oldest first.
 	duplicates []*apiv1.KafkaTopic
-	// expected are the losses that the update causes. If observed is true, they come from a comparison with the configs in Kafka,
-	// and otherwise from a comparison with the old resource.
-	expected []loss.Change
-	observed bool
+	// expectedLosses are the losses that the update causes.
+	expectedLosses []loss.Change
+	// comparedWithKafka reports that expectedLosses come from a comparison with the topic's configs in Kafka, and not with the
+	// old resource.
+	comparedWithKafka bool
 }
 
 func checkIrreversible(in input) []rule.Finding {
-	u := update{input: in, duplicates: duplicatesOf(in.topic, in.related.Topics)}
-	switch configs, observed := in.liveConfigs(); {
+	u := topicUpdate{input: in, duplicates: duplicatesOf(in.topic, in.related.Topics)}
+	switch configs, hasLiveConfigs := in.liveConfigs(); {
 	case in.old == nil && in.related.Live == nil && len(u.duplicates) == 0:
-		return nil
+		return nil // there is nothing to compare with
 	case !effective.MayBeManaged(in.topic), in.topic.DeletionTimestamp != nil:
-	case observed:
-		u.expected, u.observed = in.lossesInKafka(configs), true
-	case in.sameTopic():
-		u.expected = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
+		// No operator applies the configs of this resource, so no losses are expected.
+	case hasLiveConfigs:
+		u.expectedLosses, u.comparedWithKafka = in.lossesInKafka(configs), true
+	case in.refersToSameTopic():
+		u.expectedLosses = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
 	}
 	return rule.Run(irreversibleRules, u)
 }
 
-// sameTopic reports whether the old version of the resource stands for the same topic in the same cluster.
-func (in input) sameTopic() bool {
+// refersToSameTopic reports whether the old and the new version of the resource name the same topic in the same cluster. A
+// missing cluster label matches any cluster.
+func (in input) refersToSameTopic() bool {
 	if in.old == nil || in.old.EffectiveName() != in.topic.EffectiveName() {
 		return false
 	}
-	was, is := in.old.Labels[apiv1.LabelCluster], in.topic.Labels[apiv1.LabelCluster]
-	return was == is || was == "" || is == ""
+	oldCluster, newCluster := in.old.Labels[apiv1.LabelCluster], in.topic.Labels[apiv1.LabelCluster]
+	return oldCluster == newCluster || oldCluster == "" || newCluster == ""
 }
 
 func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
@@ -81,24 +85,28 @@ func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
 func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
 	cluster := in.related.TopicCluster(in.opts)
 	cluster.Operator = operator
-	previous := cluster
+	clusterBefore := cluster
 	if in.related.OldKafka != nil {
-		previous.Defaults = effective.DefaultsOf(in.related.OldKafka)
+		clusterBefore.Defaults = effective.DefaultsOf(in.related.OldKafka)
 	}
-	before, after := cluster.Update(previous.Present(from), from, to)
+	before, after := cluster.Update(clusterBefore.Present(from), from, to)
 	return loss.Compare(to.EffectiveName(), before, after)
 }
 
-// lossesInKafka compares a topic's current configs in Kafka with those after the update, and returns the changes that can
-// delete records. Brokers can have different defaults, and a default that changes in the Kafka resource may or may not take
-// effect on a broker. So it tries both cases for every broker, and keeps the worst result.
+// lossesInKafka compares a topic's current configs in Kafka with its configs after the update, and returns the changes that can
+// delete records.
+//
+// The result depends on the broker defaults that the topic inherits, which can differ between brokers. Also, a default that
+// changes in the Kafka resource either takes effect (DefaultsAfter) or is overridden by a dynamic broker config
+// (LastingDefaults). The function tries both cases for every broker, and keeps the worst result.
 func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Change) {
-	cluster, brokers, old, kafka := in.related.TopicCluster(in.opts), in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka
-	for i, running := range brokers {
-		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfter(running, old, kafka), effective.LastingDefaults(running, old, kafka)} {
+	cluster, brokers, oldKafka, kafka := in.related.TopicCluster(in.opts), in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka
+	for i, brokerDefaults := range brokers {
+		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfter(brokerDefaults, oldKafka, kafka),
+			effective.LastingDefaults(brokerDefaults, oldKafka, kafka)} {
 			before, after := cluster.Update(brokers.Observed(i, configs), in.old, in.topic)
 			changes = loss.Merge(changes, loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
-				if v := after(config); v.Source != effective.Inherited || in.fateOf(config) != kept {
+				if v := after(config); v.Source != effective.Inherited || in.omittedConfigHandling(config) != configKept {
 					return v
 				}
 				return before(config)
@@ -108,53 +116,55 @@ func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Cha
 	return changes
 }
 
-// fate is what happens to a config that is set on the topic in Kafka and missing from spec.config.
-type fate int
+// configHandling is what happens to a config that is set on the topic in Kafka and missing from spec.config.
+type configHandling int
 
 const (
-	// reset means that the operator removes the config from the topic, which then inherits the broker's default.
-	reset fate = iota
-	// kept means that the config keeps its value in Kafka.
-	kept
-	// resetUnlessTakenOver means that the config is kept if Sluice starts to manage the topic with this change, and is reset
-	// otherwise. The manifests do not show which is the case.
-	resetUnlessTakenOver
+	// configReset means that the operator removes the config from the topic, which then inherits the broker's default.
+	configReset configHandling = iota
+	// configKept means that the config keeps its value in Kafka.
+	configKept
+	// configResetUnlessTakenOver means that the config is kept if this change makes Sluice take over an existing topic, and is
+	// reset otherwise. The manifests do not show which of the two happens.
+	configResetUnlessTakenOver
 )
 
-// fateOf returns the fate of a config, which depends on the operator. When Sluice starts to manage an existing topic, it keeps
-// the configs that it finds there, and lists them in the annotation sluice.dev/kept-config. That annotation is only on the
-// stored resource, and not in the user's manifests. Strimzi resets such configs.
-func (in input) fateOf(config string) fate {
+// omittedConfigHandling returns what the operator does with a config that is set in Kafka and missing from spec.config.
+//
+// Strimzi always resets such a config. Sluice resets a config that the update removes from the spec, but keeps the configs that
+// a topic already had when Sluice took it over. Sluice lists those configs in the annotation sluice.dev/kept-config. The user's
+// manifests lack that annotation, so this function has to infer the answer.
+func (in input) omittedConfigHandling(config string) configHandling {
 	cluster := in.related.TopicCluster(in.opts)
-	managedBefore := in.sameTopic() && effective.MayBeManaged(in.old)
+	managedBefore := in.refersToSameTopic() && effective.MayBeManaged(in.old)
 	switch {
-	case cluster.Operator == effective.Strimzi, in.sameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
-		return reset
+	case cluster.Operator == effective.Strimzi, in.refersToSameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
+		return configReset
 	case managedBefore, cluster.Operator == effective.Sluice && in.related.Live != nil && in.related.Live.KnowsOld:
-		return kept
+		return configKept
 	}
-	return resetUnlessTakenOver
+	return configResetUnlessTakenOver
 }
 
-// mayBeKept reports whether a loss comes from the reset of a config that Sluice would keep if it only now starts to manage the
-// topic.
-func (in input) mayBeKept(c loss.Change) bool {
-	return c.To.Source == effective.Inherited && in.fateOf(c.Config) == resetUnlessTakenOver
+// mayBeAvoidedByTakeover reports whether a loss comes from resetting a config that Sluice may keep instead. Sluice keeps the
+// config if this change makes it take over an existing topic.
+func (in input) mayBeAvoidedByTakeover(c loss.Change) bool {
+	return c.To.Source == effective.Inherited && in.omittedConfigHandling(c.Config) == configResetUnlessTakenOver
 }
 
 // lossRule returns a rule that warns if the update is likely to delete records for the given cause.
-func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
-	return rule.Rule[update]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u update) []rule.Finding {
-		for _, c := range u.expected {
+func lossRule(name, summary string, cause loss.Cause) rule.Rule[topicUpdate] {
+	return rule.Rule[topicUpdate]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u topicUpdate) []rule.Finding {
+		for _, c := range u.expectedLosses {
 			if c.Cause != cause || !c.Likely {
 				continue
 			}
 			condition := ""
-			if u.mayBeKept(c) {
+			if u.mayBeAvoidedByTakeover(c) {
 				condition = ", unless Sluice keeps the value because it takes the topic over"
 			}
 			consequence := c.Consequence()
-			if u.controllerProtects() {
+			if u.isProtectedByController() {
 				consequence = "Sluice holds this change back if it would delete records, because the topic is protected"
 			}
 			return []rule.Finding{{
@@ -166,7 +176,7 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
 	}}
 }
 
-var partitionsAdded = rule.Rule[update]{
+var partitionsAdded = rule.Rule[topicUpdate]{
 	Name: "topic-partitions-added",
 	Summary: "The number of partitions increases. Producers then send many keys to a different partition, so consumers can read the records " +
 		"of a key out of order. Partitions cannot be removed again.",
@@ -174,20 +184,20 @@ var partitionsAdded = rule.Rule[update]{
 	Check: checkPartitionsAdded,
 }
 
-func checkPartitionsAdded(u update) []rule.Finding {
-	want, have := ptr.Deref(u.topic.Spec.Partitions, 0), int64(0)
-	if u.sameTopic() && ptr.Deref(u.old.Spec.Partitions, 0) != want {
-		have = cmp.Or(u.old.Status.Partitions, ptr.Deref(u.old.Spec.Partitions, 0))
+func checkPartitionsAdded(u topicUpdate) []rule.Finding {
+	desired, current := ptr.Deref(u.topic.Spec.Partitions, 0), int64(0)
+	if u.refersToSameTopic() && ptr.Deref(u.old.Spec.Partitions, 0) != desired {
+		current = cmp.Or(u.old.Status.Partitions, ptr.Deref(u.old.Spec.Partitions, 0))
 	}
 	if live := u.related.Live; live != nil {
-		have = cmp.Or(live.Partitions[u.topic.EffectiveName()], have)
+		current = cmp.Or(live.Partitions[u.topic.EffectiveName()], current)
 	}
-	if have < 1 || want <= have || !effective.MayBeManaged(u.topic) || u.topic.DeletionTimestamp != nil {
+	if current < 1 || desired <= current || !effective.MayBeManaged(u.topic) || u.topic.DeletionTimestamp != nil {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "partitions"), Value: strconv.FormatInt(want, 10),
+		Path: field.NewPath("spec", "partitions"), Value: strconv.FormatInt(desired, 10),
 		Message: fmt.Sprintf("grows from %d to %d, which cannot be undone: keys will map to different partitions, "+
-			"so the records of a key can be read out of order", have, want),
+			"so the records of a key can be read out of order", current, desired),
 	}}
 }

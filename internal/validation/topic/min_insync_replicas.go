@@ -20,21 +20,22 @@ var minISRAboveReplicas = rule.Rule[input]{
 }
 
 func checkMinISRAboveReplicas(in input) []rule.Finding {
-	isr, ok := kafkaoption.Int(in.topic.Spec.Config, MinInsyncReplicas)
+	minISR, ok := kafkaoption.Int(in.topic.Spec.Config, MinInsyncReplicas)
 	r := in.topic.Spec.Replicas
-	if !ok || r == nil || isr <= *r {
+	if !ok || r == nil || minISR <= *r {
 		return nil
 	}
-	return []rule.Finding{MinISRFinding(in.opts, topicConfigPath(MinInsyncReplicas), isr, *r, "replicas")}
+	return []rule.Finding{MinISRFinding(in.opts, topicConfigPath(MinInsyncReplicas), minISR, *r, "replicas")}
 }
 
 // MinISRFinding returns the finding for a min.insync.replicas above the replication factor, on a topic or as a broker default.
 // Kafka accepts such a value, and then requires all replicas to be in sync (effectiveMinIsr in kafka.cluster.Partition).
-func MinISRFinding(opts rule.Options, path *field.Path, isr, factor int64, of string) rule.Finding {
+// factorName is the setting that holds the replication factor, such as "replicas".
+func MinISRFinding(opts rule.Options, path *field.Path, minISR, factor int64, factorName string) rule.Finding {
 	f := rule.Finding{
-		Path: path, Element: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(isr, 10),
+		Path: path, Element: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(minISR, 10),
 		Message: fmt.Sprintf("higher than %s, which is %d, so writes with acks=all fail while any replica is down: "+
-			"set it to %d or less", of, factor, max(factor-1, 1)),
+			"set it to %d or less", factorName, factor, max(factor-1, 1)),
 	}
 	if opts.StrictConfig {
 		f.Severity = rule.Refuse

@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxTopicName is the longest name that Kafka accepts (MAX_NAME_LENGTH in
+// maxTopicNameLength is the longest name that Kafka accepts (MAX_NAME_LENGTH in
 // org/apache/kafka/common/internals/Topic.java).
-const maxTopicName = 249
+const maxTopicNameLength = 249
 
 var nameIllegal = rule.Rule[input]{
 	Name:    "topic-name-illegal",
@@ -26,25 +26,26 @@ var nameIllegal = rule.Rule[input]{
 // (org/apache/kafka/common/internals/Topic.java).
 func checkNameIllegal(in input) []rule.Finding {
 	name := ptr.Deref(in.topic.Spec.TopicName, in.topic.Name)
-	if why := nameFault(name); why != "" {
+	if why := explainIllegalName(name); why != "" {
 		return []rule.Finding{{Severity: rule.Refuse, Path: in.namePath(), Value: name, Message: why}}
 	}
 	return nil
 }
 
 // LegalName reports whether a topic can have this name.
-func LegalName(name string) bool { return nameFault(name) == "" }
+func LegalName(name string) bool { return explainIllegalName(name) == "" }
 
-func nameFault(name string) (why string) {
+// explainIllegalName says why Kafka rejects a topic name, or returns "" if the name is legal.
+func explainIllegalName(name string) (why string) {
 	switch {
 	case name == "":
 		why = "must not be empty: set a name, or leave topicName out to use metadata.name"
 	case name == "." || name == "..":
 		why = "a topic cannot be named . or ..: choose another name"
-	case len(name) > maxTopicName:
-		why = fmt.Sprintf("must have at most %d characters, and has %d: make it shorter", maxTopicName, len(name))
+	case len(name) > maxTopicNameLength:
+		why = fmt.Sprintf("must have at most %d characters, and has %d: make it shorter", maxTopicNameLength, len(name))
 	default:
-		i := slices.IndexFunc([]byte(name), func(c byte) bool { return !legalInTopicName(c) })
+		i := slices.IndexFunc([]byte(name), func(c byte) bool { return !isLegalInTopicName(c) })
 		if i < 0 {
 			return ""
 		}
@@ -53,7 +54,7 @@ func nameFault(name string) (why string) {
 	return why
 }
 
-func legalInTopicName(c byte) bool {
+func isLegalInTopicName(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '.' || c == '_' || c == '-'
 }
 
@@ -64,7 +65,7 @@ func firstRune(s string) string {
 	return ""
 }
 
-var renamed = rule.Rule[input]{
+var topicRenamed = rule.Rule[input]{
 	Name:           "topic-renamed",
 	Summary:        "A topic cannot be renamed.",
 	Needs:          rule.NeedsState,
@@ -73,14 +74,14 @@ var renamed = rule.Rule[input]{
 }
 
 func checkRenamed(in input) []rule.Finding {
-	name, was := in.topic.EffectiveName(), in.observed().TopicName
-	if was == "" || was == name {
+	name, existingName := in.topic.EffectiveName(), in.currentStatus().TopicName
+	if existingName == "" || existingName == name {
 		return nil
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: in.namePath(), Value: name,
 		Message: fmt.Sprintf("a topic cannot be renamed, and this one exists as %s: set the name back, "+
-			"or create another KafkaTopic for the new name", words.Quote(was)),
+			"or create another KafkaTopic for the new name", words.Quote(existingName)),
 	}}
 }
 
@@ -112,7 +113,7 @@ var metricCollision = rule.Rule[input]{
 // checkMetricCollision refuses a topic that the KRaft controller would refuse to create with INVALID_TOPIC_EXCEPTION
 // (ReplicationControlManager in Kafka's metadata module).
 func checkMetricCollision(in input) []rule.Finding {
-	if in.observed().TopicName != "" {
+	if in.currentStatus().TopicName != "" {
 		return nil
 	}
 	name := in.topic.EffectiveName()

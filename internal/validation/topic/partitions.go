@@ -43,25 +43,25 @@ var partitionsShrink = rule.Rule[input]{
 	Check:   checkPartitionsShrink,
 }
 
-// checkPartitionsShrink refuses fewer partitions than the topic has. It takes the current number from the status, or from the
-// old spec if that is higher and the resource was ready with it. An old spec that was never applied does not count, so a user
-// can revert an increase that Kafka never carried out.
+// checkPartitionsShrink refuses fewer partitions than the topic has. The current number comes from the status. A higher number
+// in the old spec counts instead, but only if the Ready condition shows that the old spec was applied. A user can therefore
+// revert an increase that Kafka never carried out.
 func checkPartitionsShrink(in input) []rule.Finding {
 	p := in.topic.Spec.Partitions
 	if p == nil || *p < 1 {
 		return nil
 	}
-	have := in.observed().Partitions
+	current := in.currentStatus().Partitions
 	if old := in.old; old != nil && old.Spec.Partitions != nil &&
 		rule.ReadyAtGeneration(old.Status.Conditions, old.Status.ObservedGeneration, old.Generation) {
-		have = max(have, *old.Spec.Partitions)
+		current = max(current, *old.Spec.Partitions)
 	}
-	if *p >= have {
+	if *p >= current {
 		return nil
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("spec", "partitions"), Value: strconv.FormatInt(*p, 10),
 		Message: fmt.Sprintf("partitions cannot be decreased, and the topic has %d: set %d or more, "+
-			"or create another topic", have, have),
+			"or create another topic", current, current),
 	}}
 }

@@ -9,7 +9,7 @@ import (
 
 // policyRules report the violations of the topic policies that the user's organization has configured. There is one rule for
 // each thing that a policy can restrict, such as the topic's name or its number of partitions.
-var policyRules = []rule.Rule[violations]{
+var policyRules = []rule.Rule[policyInput]{
 	policyRule("policy-topic-name", policy.Name, "The topic's name in Kafka does not match the `topicName` of a policy."),
 	policyRule("policy-label", policy.Label, "A label that a policy requires is missing, or has a value that the policy does not list."),
 	policyRule("policy-partitions", policy.Partitions, "The number of partitions is outside the limits of a policy."),
@@ -20,27 +20,28 @@ var policyRules = []rule.Rule[violations]{
 	policyRule("policy-budget", policy.Budget, "The topics of the namespace would have more partitions than the budget of a policy."),
 }
 
-// violations is the input of policyRules.
-type violations struct {
+// policyInput is the input of policyRules: a topic and its violations of all policies. Each rule reports the violations of one
+// aspect, such as the name.
+type policyInput struct {
 	input
-	all []policy.Violation
+	violations []policy.Violation
 }
 
 func checkPolicies(in input) []rule.Finding {
 	if len(in.related.Policies) == 0 || in.topic.DeletionTimestamp != nil {
 		return nil
 	}
-	return rule.Run(policyRules, violations{in, in.related.Policies.Check(policy.Request{
-		Topic: in.topic, Old: in.old, Status: in.observed(), Cluster: in.related.TopicCluster(in.opts),
+	return rule.Run(policyRules, policyInput{in, in.related.Policies.Check(policy.Request{
+		Topic: in.topic, Old: in.old, Status: in.currentStatus(), Cluster: in.related.TopicCluster(in.opts),
 		Kafka: in.related.Kafka, OldKafka: in.related.OldKafka, Usage: in.related.BudgetUsed,
 	})})
 }
 
-func policyRule(name string, aspect policy.Aspect, summary string) rule.Rule[violations] {
+func policyRule(name string, aspect policy.Aspect, summary string) rule.Rule[policyInput] {
 	summary += " Your organization defines these [policies](../../guides/policies.md). With `action: warn`, the rule only warns."
-	return rule.Rule[violations]{Name: name, Summary: summary, Check: func(in violations) []rule.Finding {
+	return rule.Rule[policyInput]{Name: name, Summary: summary, Check: func(in policyInput) []rule.Finding {
 		var found []rule.Finding
-		for _, v := range in.all {
+		for _, v := range in.violations {
 			if v.Aspect != aspect {
 				continue
 			}
@@ -54,7 +55,7 @@ func policyRule(name string, aspect policy.Aspect, summary string) rule.Rule[vio
 	}}
 }
 
-func (in violations) pathOf(v policy.Violation) *field.Path {
+func (in policyInput) pathOf(v policy.Violation) *field.Path {
 	switch v.Aspect {
 	case policy.Name:
 		return in.namePath()

@@ -12,11 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic, which is a topic
-// whose KafkaTopic has sluice.dev/deletion-policy: protect. Package kafka has a rule with the same name for changes of a Kafka.
+// This file guards protected topics, which are topics whose KafkaTopic has sluice.dev/deletion-policy: protect. It uses these
+// terms:
+//   - A "loss" is a config change that can make Kafka delete records, such as a shorter retention.
+//   - "Duplicates" are other KafkaTopics that name the same topic in Kafka.
+//   - The "protector" is the KafkaTopic that has the annotation: the validated resource or one of its duplicates.
+//   - A cluster is "guarded" (Related.Guarded) if only Sluice's topic controller writes to its topics. That controller checks
+//     for losses itself. Strimzi's Topic Operator does not, so the rules are stricter wherever Strimzi may write.
+
+// ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic. Package kafka has
+// a rule with the same name for changes of a Kafka.
 const ProtectedChange = "topic-protected-change"
 
-var protectedChange = rule.Rule[update]{
+var protectedChange = rule.Rule[topicUpdate]{
 	Name: ProtectedChange,
 	Summary: "The change can delete records of a topic with `sluice.dev/deletion-policy: protect`. This includes a change to a default that the " +
 		"topic inherits from its Kafka, a change of another resource for the same topic, and a handover to Strimzi's Topic Operator. " +
@@ -29,11 +37,13 @@ var protectedChange = rule.Rule[update]{
 // checkProtectedChange tries each way in which an update can delete protected records, and returns the findings of the first
 // that applies. It uses the protection as it was before the update, so that a single mistaken edit cannot both lift the
 // protection and delete records.
-func checkProtectedChange(u update) []rule.Finding {
+func checkProtectedChange(u topicUpdate) []rule.Finding {
 	if u.topic.DeletionTimestamp != nil {
-		return u.refuseReturnWhileDeleted()
+		return u.refuseManagingDuringDeletion()
 	}
-	for _, check := range []func() []rule.Finding{u.refuseEdit, u.refuseLiftWithOtherChanges, u.refuseTakeover, u.checkLeaving} {
+	for _, check := range []func() []rule.Finding{
+		u.refuseLossyEdit, u.refuseUnprotectWithOtherChanges, u.refuseLossyTakeover, u.checkEndOfManagement,
+	} {
 		if found := check(); len(found) > 0 {
 			return found
 		}
@@ -41,11 +51,11 @@ func checkProtectedChange(u update) []rule.Finding {
 	return nil
 }
 
-// protectorAmong returns the KafkaTopic that protects a topic: first if it is protected, or else the first protected resource
-// in others, which are further KafkaTopics for the same topic. It returns nil if none is protected.
-func protectorAmong(first *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.KafkaTopic {
-	if first.Protected() {
-		return first
+// findProtector returns the KafkaTopic that protects a topic, or nil if there is none. It checks preferred first, and then
+// others, which are its duplicates.
+func findProtector(preferred *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.KafkaTopic {
+	if preferred.Protected() {
+		return preferred
 	}
 	if i := slices.IndexFunc(others, (*apiv1.KafkaTopic).Protected); i >= 0 {
 		return others[i]
@@ -53,35 +63,40 @@ func protectorAmong(first *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.
 	return nil
 }
 
-// controllerProtects reports whether Sluice's topic controller will itself refuse to apply changes that delete records after
-// this update. That requires that the topic is still protected, and that no other operator writes to it.
-func (u update) controllerProtects() bool {
-	return u.related.Guarded() && protectorAmong(u.topic, u.duplicates) != nil
+// isProtectedByController reports whether, after this update, Sluice's topic controller will itself hold back changes that
+// delete records. It does so if the topic is still protected and the cluster is guarded.
+func (u topicUpdate) isProtectedByController() bool {
+	return u.related.Guarded() && findProtector(u.topic, u.duplicates) != nil
 }
 
-// refuseEdit refuses an edit that can delete records of a protected topic. It also checks a resource that is paused, unmanaged or
-// labeled for another cluster, because the edit takes effect as soon as the resource is applied again.
-func (u update) refuseEdit() []rule.Finding {
-	protector := protectorAmong(u.old, u.duplicates)
+// refuseLossyEdit refuses an edit that can delete records of a protected topic. It also checks a resource that is paused,
+// unmanaged or labeled for another cluster, because the edit takes effect as soon as the resource is applied again.
+func (u topicUpdate) refuseLossyEdit() []rule.Finding {
+	protector := findProtector(u.old, u.duplicates)
 	var changes []loss.Change
 	switch {
 	case u.old == nil:
-		protector = protectorAmong(u.topic, u.duplicates)
+		protector = findProtector(u.topic, u.duplicates)
 	case protector == nil:
-	case !u.controllerProtects():
+		// The topic was not protected before the update.
+	case !u.isProtectedByController():
+		// Nothing checks the change after admission, so every possible loss is refused.
 		changes = u.possibleLosses(u.old, u.topic)
-	case u.sameTopic() && !reportsFailure(u.old):
+	case u.refersToSameTopic() && !statusShowsNotApplied(u.old):
+		// The controller checks the change again, so only evident losses are refused: those whose old and new values are both
+		// known.
 		changes = slices.DeleteFunc(u.lossesBetween(u.old, u.topic, effective.Sluice), func(c loss.Change) bool { return !c.Evident() })
 	}
 	if protector == nil {
 		return nil
 	}
-	// u.expected may come from a comparison with the topic's real configs in Kafka, and so include losses from drift that
-	// existed before the update. Those are refused only if the update can cause a write to Kafka. An update that pauses the
-	// resource is not refused for drift, because pausing is how a user prevents the loss.
-	if u.observed && !apiv1.Paused(u.topic) && (u.old == nil || changesWhatIsApplied(u.old, u.topic)) {
-		for _, c := range u.expected {
-			if !u.mayBeKept(c) && (c.Evident() || !u.controllerProtects()) && !slices.ContainsFunc(changes, sameCause(c)) {
+	// Add the losses that a comparison with the topic's real configs in Kafka found. They can come from drift that existed
+	// before the update, so they count only if the update can cause a write to Kafka. They do not count for a paused resource,
+	// because pausing is how a user prevents such a loss.
+	if u.comparedWithKafka && !apiv1.Paused(u.topic) && (u.old == nil || mayWriteRetentionConfigs(u.old, u.topic)) {
+		for _, c := range u.expectedLosses {
+			if !u.mayBeAvoidedByTakeover(c) && (c.Evident() || !u.isProtectedByController()) &&
+				!slices.ContainsFunc(changes, hasSameCauseAs(c)) {
 				changes = append(changes, c)
 			}
 		}
@@ -89,8 +104,9 @@ func (u update) refuseEdit() []rule.Finding {
 	return u.refuseLosses(changes, protector)
 }
 
-// possibleLosses returns every loss that cannot be ruled out if Strimzi's Topic Operator may apply the manifest.
-func (u update) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
+// possibleLosses returns every loss that cannot be ruled out when a topic changes from the manifest "from" to the manifest
+// "to". It considers both Strimzi's Topic Operator and the operator that is expected to manage the topic.
+func (u topicUpdate) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
 	changes := u.lossesBetween(from, to, effective.Strimzi)
 	if operator := u.related.TopicOperator(); operator != effective.Strimzi {
 		changes = loss.Merge(changes, u.lossesBetween(from, to, operator))
@@ -98,9 +114,9 @@ func (u update) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
 	return changes
 }
 
-// reportsFailure reports whether the status says that the operator has not started to manage the topic, or could not apply the
-// resource. The topic's configs in Kafka may then differ from the spec.
-func reportsFailure(t *apiv1.KafkaTopic) bool {
+// statusShowsNotApplied reports whether the status says that the operator has not started to manage the topic, or could not
+// apply the resource. The topic's configs in Kafka may then differ from the spec.
+func statusShowsNotApplied(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
 		return t.Status.TopicName == "" || c.Type == apiv1.ConditionReady && c.Status != "True"
 	})
@@ -111,9 +127,11 @@ func InEffect(t *apiv1.KafkaTopic) bool {
 	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (!topicplan.HasReport(t) || topicplan.Applied(t))
 }
 
-// changesWhatIsApplied reports whether an update can cause a write to the configs that decide which records are deleted.
-func changesWhatIsApplied(old, t *apiv1.KafkaTopic) bool {
-	inputs := func(t *apiv1.KafkaTopic) map[string]string {
+// mayWriteRetentionConfigs reports whether an update can make an operator write the configs that decide which records are
+// deleted. That is the case if the update changes one of these configs, the topic that the resource refers to, or an annotation
+// that controls what the operator applies.
+func mayWriteRetentionConfigs(old, t *apiv1.KafkaTopic) bool {
+	relevantFields := func(t *apiv1.KafkaTopic) map[string]string {
 		all := map[string]string{apiv1.LabelCluster: t.Labels[apiv1.LabelCluster], "topicName": t.EffectiveName()}
 		for _, name := range []string{apiv1.AnnotationManaged, apiv1.AnnotationPauseReconciliation, apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig} {
 			if value, set := t.Annotations[name]; set {
@@ -125,15 +143,16 @@ func changesWhatIsApplied(old, t *apiv1.KafkaTopic) bool {
 		}
 		return all
 	}
-	return !maps.Equal(inputs(old), inputs(t))
+	return !maps.Equal(relevantFields(old), relevantFields(t))
 }
 
-// refuseLiftWithOtherChanges refuses an update that removes the protection and can also cause a write to Kafka, for example by
-// unpausing the resource, while the topic in Kafka may differ from the old spec. Comparing the old and the new spec shows no
-// loss in that case. But the controller would apply the spec without protection, and could so shorten the topic's real
-// retention.
-func (u update) refuseLiftWithOtherChanges() []rule.Finding {
-	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !changesWhatIsApplied(u.old, u.topic) {
+// refuseUnprotectWithOtherChanges refuses an update that both removes the protection and can cause a write to Kafka, if the
+// topic in Kafka may differ from the old spec.
+//
+// For example, a paused resource says 1 day of retention, while the topic really has 30 days. An update removes the protection
+// and unpauses the resource. The old and the new spec are equal, but the controller would then delete 29 days of records.
+func (u topicUpdate) refuseUnprotectWithOtherChanges() []rule.Finding {
+	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !mayWriteRetentionConfigs(u.old, u.topic) {
 		return nil
 	}
 	return []rule.Finding{{
@@ -144,17 +163,17 @@ func (u update) refuseLiftWithOtherChanges() []rule.Finding {
 }
 
 // startsManaging reports whether the update may cause an operator to start applying the resource to its topic.
-func (u update) startsManaging() bool {
+func (u topicUpdate) startsManaging() bool {
 	if u.old == nil {
-		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // an object with a status is not really new
+		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // a resource with a status was managed before
 	}
 	return effective.MayBeManaged(u.topic) && (!effective.MayBeManaged(u.old) || u.related.Former != nil || u.old.ClaimedName() != u.topic.ClaimedName())
 }
 
-// refuseTakeover compares a resource that Strimzi may start to apply with every other resource for the same topic, because the
-// topic currently matches one of them.
-func (u update) refuseTakeover() []rule.Finding {
-	protector := protectorAmong(u.topic, u.duplicates)
+// refuseLossyTakeover refuses to let Strimzi start applying this resource to a protected topic if that can delete records. The
+// topic's current configs come from one of the duplicates, so the resource is compared with each of them.
+func (u topicUpdate) refuseLossyTakeover() []rule.Finding {
+	protector := findProtector(u.topic, u.duplicates)
 	if protector == nil || u.related.Guarded() || !u.startsManaging() {
 		return nil
 	}
@@ -165,36 +184,42 @@ func (u update) refuseTakeover() []rule.Finding {
 	return u.refuseLosses(changes, protector)
 }
 
-// refuseReturnWhileDeleted refuses to make a resource managed again while it waits for its finalizer, because that could delete a
-// protected topic.
-func (u update) refuseReturnWhileDeleted() []rule.Finding {
-	protector := protectorAmong(u.old, u.duplicates)
+// refuseManagingDuringDeletion refuses to make a resource managed again while it waits for its finalizer, because that could
+// delete a protected topic.
+func (u topicUpdate) refuseManagingDuringDeletion() []rule.Finding {
+	protector := findProtector(u.old, u.duplicates)
 	if u.old == nil || protector == nil || !u.startsManaging() {
 		return nil
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged),
-		Message: fmt.Sprintf("this resource is being deleted, so managing the topic again could delete it, but %s: wait until the resource is gone", u.protectedBy(protector)),
+		Message: fmt.Sprintf("this resource is being deleted, so managing the topic again could delete it, but %s: wait until the resource is gone",
+			u.describeProtection(protector)),
 	}}
 }
 
-// checkLeaving checks an update after which a resource is no longer applied to its topic, because it becomes unmanaged or its
-// cluster label changes. Another KafkaTopic may then take the topic over, or the topic stays behind without protection.
-func (u update) checkLeaving() []rule.Finding {
+// checkEndOfManagement checks an update after which a resource is no longer applied to its topic, because it becomes unmanaged
+// or its cluster label changes. A duplicate may then take the topic over, or the topic stays behind without protection.
+func (u topicUpdate) checkEndOfManagement() []rule.Finding {
 	if u.related.Former == nil {
-		return u.refuseSuccessor(!effective.MayBeManaged(u.topic))
+		return u.refuseLossySuccessor(!effective.MayBeManaged(u.topic))
 	}
-	former := u
-	former.related, former.duplicates, former.expected = *u.related.Former, duplicatesOf(u.old, u.related.Former.Topics), nil
-	if found := former.refuseSuccessor(true); len(found) > 0 {
+	// The cluster label changes. related.Former has the objects of the cluster that the old label names.
+	inOldCluster := u
+	inOldCluster.related, inOldCluster.duplicates, inOldCluster.expectedLosses =
+		*u.related.Former, duplicatesOf(u.old, u.related.Former.Topics), nil
+	if found := inOldCluster.refuseLossySuccessor(true); len(found) > 0 {
 		return found
 	}
-	if !u.old.Protected() || u.old.Status.TopicName == "" || u.old.Labels[apiv1.LabelCluster] == "" || former.related.Clusters != nil {
+	// No protected topic stays behind if the resource was unprotected, had no topic yet, or named no existing cluster.
+	// (Clusters is set only if the label matches no Kafka.)
+	if !u.old.Protected() || u.old.Status.TopicName == "" || u.old.Labels[apiv1.LabelCluster] == "" ||
+		inOldCluster.related.Clusters != nil {
 		return nil
 	}
 	f := rule.Finding{Path: rule.ClusterLabelPath(), Value: u.topic.Labels[apiv1.LabelCluster], Message: fmt.Sprintf(
 		"the topic %s stays in the cluster %s, and this resource no longer protects it there", u.old.Status.TopicName, u.old.Labels[apiv1.LabelCluster])}
-	if former.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
+	if inOldCluster.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
 		// This is refused, because changing the label back later would make Strimzi apply the resource to the topic again, and
 		// no rule would check that for a loss of records.
 		f.Severity, f.Forbidden = rule.Refuse, true
@@ -203,12 +228,12 @@ func (u update) checkLeaving() []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// refuseSuccessor refuses to let a resource stop managing a protected topic if Strimzi would then apply another KafkaTopic for
-// the same topic, whose configs can delete records. leaves says whether the resource stops managing the topic. Strimzi applies
-// the oldest managed KafkaTopic, so nothing changes if an older one exists.
-func (u update) refuseSuccessor(leaves bool) []rule.Finding {
-	protector := protectorAmong(u.old, u.duplicates)
-	if !leaves || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {
+// refuseLossySuccessor refuses to let a resource stop managing a protected topic if Strimzi would then apply a duplicate whose
+// configs can delete records. Strimzi applies the oldest managed KafkaTopic. If a managed duplicate is older than this
+// resource, Strimzi already applies that duplicate, and nothing changes.
+func (u topicUpdate) refuseLossySuccessor(stopsManaging bool) []rule.Finding {
+	protector := findProtector(u.old, u.duplicates)
+	if !stopsManaging || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {
 		return nil
 	}
 	for _, other := range u.duplicates {
@@ -223,37 +248,41 @@ func (u update) refuseSuccessor(leaves bool) []rule.Finding {
 			return []rule.Finding{{
 				Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged), Losses: changes[:1],
 				Message: fmt.Sprintf("KafkaTopic %s would take the topic over, so %s %s and %s, but %s: first give that resource the same configs",
-					qualifiedName(other), c.Config, c.Transition(), c.Consequence(), u.protectedBy(protector)),
+					qualifiedName(other), c.Config, c.Transition(), c.Consequence(), u.describeProtection(protector)),
 			}}
 		}
 	}
 	return nil
 }
 
-func sameCause(c loss.Change) func(loss.Change) bool {
+func hasSameCauseAs(c loss.Change) func(loss.Change) bool {
 	return func(other loss.Change) bool { return other.Cause == c.Cause }
 }
 
-func (u update) refuseLosses(changes []loss.Change, protector *apiv1.KafkaTopic) (found []rule.Finding) {
+// refuseLosses returns one refusal for each loss in changes.
+func (u topicUpdate) refuseLosses(changes []loss.Change, protector *apiv1.KafkaTopic) (found []rule.Finding) {
 	for _, c := range changes {
-		counted := c
-		if i := slices.IndexFunc(u.expected, sameCause(c)); i >= 0 {
-			counted = u.expected[i]
+		// Prefer the entry of expectedLosses with the same cause, so that this refusal and the warning about that cause refer
+		// to the same loss.
+		reportedLoss := c
+		if i := slices.IndexFunc(u.expectedLosses, hasSameCauseAs(c)); i >= 0 {
+			reportedLoss = u.expectedLosses[i]
 		}
-		unknown := ""
+		unknownClusterHint := ""
 		if !c.Likely && u.related.Kafka == nil && !u.related.External {
-			unknown = "; the change may be harmless, but its cluster is unknown (sluice validate needs the Kafka's manifest, or --external-cluster)"
+			unknownClusterHint = "; the change may be harmless, but its cluster is unknown (sluice validate needs the Kafka's manifest, or --external-cluster)"
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
+			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text,
+			Losses: []loss.Change{reportedLoss},
 			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change%s",
-				c.Transition(), c.Consequence(), u.protectedBy(protector), apiv1.AnnotationDeletionPolicy, unknown),
+				c.Transition(), c.Consequence(), u.describeProtection(protector), apiv1.AnnotationDeletionPolicy, unknownClusterHint),
 		})
 	}
 	return found
 }
 
-func (u update) protectedBy(protector *apiv1.KafkaTopic) string {
+func (u topicUpdate) describeProtection(protector *apiv1.KafkaTopic) string {
 	if slices.Contains(u.duplicates, protector) {
 		return "KafkaTopic " + qualifiedName(protector) + " protects the topic"
 	}

@@ -56,9 +56,9 @@ func checkReplicasAboveBrokers(in input) []rule.Finding {
 	}}
 }
 
-// changesReplicas reports whether an update changes the replication factor, compared with the old spec or, if that has none, with
-// the status.
-func changesReplicas(topic, old *apiv1.KafkaTopic) bool {
+// changesReplicationFactor reports whether an update changes the replication factor of an existing topic. The previous value
+// comes from the old spec, or from the status if the old spec does not set replicas.
+func changesReplicationFactor(topic, old *apiv1.KafkaTopic) bool {
 	if old == nil || topic.Spec.Replicas == nil || old.Status.TopicName == "" {
 		return false
 	}
@@ -77,10 +77,10 @@ var replicasWithoutEngine = rule.Rule[input]{
 }
 
 func checkReplicasWithoutEngine(in input) []rule.Finding {
-	if !changesReplicas(in.topic, in.old) {
+	if !changesReplicationFactor(in.topic, in.old) {
 		return nil
 	}
-	why, fix := in.missingEngine()
+	why, fix := in.explainMissingEngine()
 	if why == "" {
 		return nil
 	}
@@ -90,9 +90,10 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 	}}
 }
 
-// missingEngine says why nothing would move the topic's replicas, and how to fix that. Both results are empty if Sluice or
-// Cruise Control can move them, or if it is unknown who manages the topic. Strimzi's Topic Operator needs Cruise Control.
-func (in input) missingEngine() (why, fix string) {
+// explainMissingEngine says why no engine would move the topic's replicas, and how to fix that. An engine is the component that
+// reassigns partitions: Sluice itself or Cruise Control. Strimzi's Topic Operator always needs Cruise Control. Both results are
+// empty if there is an engine, or if it is unknown which operator manages the topic.
+func (in input) explainMissingEngine() (why, fix string) {
 	k := in.related.Kafka
 	switch operator := effective.AssumedOperator(k); {
 	case in.related.External && !in.related.ReplicasEngine:

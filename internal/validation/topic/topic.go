@@ -18,8 +18,9 @@ type input struct {
 	topic, old *apiv1.KafkaTopic
 	related    rule.Related
 	opts       rule.Options
-	// options are the sorted keys of spec.config, and versions are the Kafka versions that may read them.
-	options  []string
+	// configKeys are the sorted keys of spec.config.
+	configKeys []string
+	// versions are the Kafka versions against which the configs are checked.
 	versions kafkaoption.Versions
 }
 
@@ -29,7 +30,7 @@ func newInput(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Opti
 	}
 	return input{
 		topic: topic, old: old, related: related, opts: opts,
-		options: kafkaoption.Keys(topic.Spec.Config), versions: versions(topic, related.Kafka, opts),
+		configKeys: kafkaoption.Keys(topic.Spec.Config), versions: kafkaVersionsFor(topic, related.Kafka, opts),
 	}
 }
 
@@ -38,35 +39,35 @@ var rules = []rule.Rule[input]{
 	clusterLabelUnknown,
 	annotationValue,
 	nameIllegal,
-	renamed,
+	topicRenamed,
 	nameInternal,
-	duplicate,
+	duplicateTopic,
 	metricCollision,
 	partitionsRange,
 	partitionsShrink,
 	replicasRange,
 	replicasAboveBrokers,
 	configShape,
-	optionValue,
-	optionUnknown,
-	optionLeftAlone,
-	optionReset,
+	invalidConfigValue,
+	unknownConfig,
+	configNotApplied,
+	unlistedConfigReset,
 	minISRAboveReplicas,
 	replicasWithoutEngine,
 }
 
-// Validate returns the findings for a topic; old is nil on creation. No operator applies a topic with strimzi.io/managed:
-// "false", so its faults are only warnings. The exceptions are the rules that protect records, and the organization's topic
-// policies.
+// Validate returns the findings for a KafkaTopic; old is nil on creation. If the KafkaTopic has strimzi.io/managed: "false", no
+// operator applies it, so its findings are only warnings. The rules that protect records, and the organization's topic
+// policies, can still refuse such a KafkaTopic.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
-	whole := input{topic: topic, old: old, related: related, opts: opts}
+	in := input{topic: topic, old: old, related: related, opts: opts}
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
 		if !effective.MayBeManaged(topic) {
 			rule.OnlyWarn(found)
 		}
 		return found
-	}).With(append(checkIrreversible(whole), checkPolicies(whole)...))
+	}).With(append(checkIrreversible(in), checkPolicies(in)...))
 }
 
 //go:embed examples
@@ -81,8 +82,8 @@ func Rules() []rule.Description {
 
 // NeedsKafka reports whether the findings for a topic depend on its Kafka. If they do not, callers can skip the lookup.
 func NeedsKafka(topic, old *apiv1.KafkaTopic) bool {
-	mayReset := old != nil && len(old.Spec.Config)+len(old.Annotations) > 0
-	return len(topic.Spec.Config) > 0 || mayReset || changesReplicas(topic, old) || NeedsPools(topic, old)
+	mayResetConfigs := old != nil && len(old.Spec.Config)+len(old.Annotations) > 0
+	return len(topic.Spec.Config) > 0 || mayResetConfigs || changesReplicationFactor(topic, old) || NeedsPools(topic, old)
 }
 
 // NeedsPools reports whether the findings for a topic depend on the node pools of its Kafka.
@@ -91,9 +92,9 @@ func NeedsPools(topic, old *apiv1.KafkaTopic) bool {
 	return r != nil && *r > 1 && (old == nil || old.Spec.Replicas == nil || *old.Spec.Replicas != *r)
 }
 
-// observed returns the stored status in an update. For a new object, it returns the object's own status, which the API server
-// leaves empty but a file may set to anything.
-func (in input) observed() apiv1.KafkaTopicStatus {
+// currentStatus returns the status of the KafkaTopic before the change. In an update, that is the status of the stored
+// resource. A new resource has only its own status, which is empty in an admission request, but can be set in a manifest file.
+func (in input) currentStatus() apiv1.KafkaTopicStatus {
 	if in.old != nil {
 		return in.old.Status
 	}
@@ -108,8 +109,8 @@ func (in input) namePath() *field.Path {
 	return field.NewPath("metadata", "name")
 }
 
-// versions returns the Kafka versions against which a topic's configs are checked.
-func versions(topic *apiv1.KafkaTopic, kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions {
+// kafkaVersionsFor returns the Kafka versions against which a topic's configs are checked.
+func kafkaVersionsFor(topic *apiv1.KafkaTopic, kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions {
 	if kafka != nil {
 		if version := kafkaoption.RunningVersion(kafka); version != "" {
 			return kafkaoption.VersionsOf(version)

@@ -12,34 +12,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var optionLeftAlone = rule.Rule[input]{
+var configNotApplied = rule.Rule[input]{
 	Name: "topic-option-left-alone",
 	Summary: "Sluice does not apply this topic config. Either the config is listed in `sluice.dev/unmanaged-config`, or it is missing from the " +
 		"operator's `--alterable-topic-config` (`alterableConfig` for an external cluster). The rule also warns about unknown configs in " +
 		"`sluice.dev/unmanaged-config`.",
-	Check: checkOptionLeftAlone,
+	Check: checkConfigNotApplied,
 }
 
-// checkOptionLeftAlone reports configs that are set but not applied, because sluice.dev/unmanaged-config lists them or because
+// checkConfigNotApplied reports configs that are set but not applied, because sluice.dev/unmanaged-config lists them or because
 // the operator may not alter them. It also reports unknown names in that annotation, because a typo leaves the intended config
 // managed.
-func checkOptionLeftAlone(in input) []rule.Finding {
+func checkConfigNotApplied(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	// For an external cluster, only names that look like typos are reported. Such a cluster may be a Kafka-compatible service
-	// with configs of its own, which Sluice adds to this annotation when it starts to manage a topic.
-	found := in.unknownOptions(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
+	// Only names that look like typos are reported if Sluice may not know the Kafka version (versions.Open), or if the cluster
+	// is external. An external cluster may be a Kafka-compatible service with configs of its own, which Sluice adds to this
+	// annotation when it starts to manage a topic.
+	found := in.unknownConfigFindings(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})
-	ours := in.related.TopicOperator() == effective.Sluice
+	managedBySluice := in.related.TopicOperator() == effective.Sluice
 	config := in.topic.Spec.Config
-	for _, key := range in.options {
+	for _, key := range in.configKeys {
 		why := ""
-		_, leftAlone := slices.BinarySearch(unmanaged, strings.ToLower(key))
+		_, isUnmanaged := slices.BinarySearch(unmanaged, strings.ToLower(key))
 		switch {
-		case leftAlone:
+		case isUnmanaged:
 			why = fmt.Sprintf("not applied, because the annotation %s lists this option: remove it there or here",
 				apiv1.AnnotationUnmanagedConfig)
-		case ours && !in.opts.Alterable.Allows(key):
+		case managedBySluice && !in.opts.Alterable.Allows(key):
 			why = fmt.Sprintf("set when the topic is created, but later changes are not applied: the operator may only alter %s; "+
 				"to change that, add the option to %s", in.opts.Alterable, in.opts.Alterable.Setting())
 		default:

@@ -9,32 +9,35 @@ import (
 
 // CheckConnect returns the findings for the volumes of a Connect cluster.
 func CheckConnect(c *apiv1.KafkaConnect) []rule.Finding {
-	return rule.Run(templateRules, podsOfConnect(c))
+	return rule.Run(templateRules, templateOfConnect(c))
 }
 
 // CheckMirrorMaker2 returns the findings for the volumes of a MirrorMaker 2 cluster.
 func CheckMirrorMaker2(m *apiv1.KafkaMirrorMaker2) []rule.Finding {
-	return rule.Run(templateRules, podsOfMirrorMaker2(m))
+	return rule.Run(templateRules, templateOfMirrorMaker2(m))
 }
 
-func podsOfConnect(c *apiv1.KafkaConnect) pods {
-	return podsOfWorkers(apiv1.KindKafkaConnect, c.Name+"-connect", c.Spec, c.Annotations)
+func templateOfConnect(c *apiv1.KafkaConnect) podTemplate {
+	return templateOfWorkers(apiv1.KindKafkaConnect, c.Name+"-connect", c.Spec, c.Annotations)
 }
 
-func podsOfMirrorMaker2(m *apiv1.KafkaMirrorMaker2) pods {
-	return podsOfWorkers(apiv1.KindKafkaMirrorMaker2, m.Name+"-mirrormaker2", m.Spec, m.Annotations)
+func templateOfMirrorMaker2(m *apiv1.KafkaMirrorMaker2) podTemplate {
+	return templateOfWorkers(apiv1.KindKafkaMirrorMaker2, m.Name+"-mirrormaker2", m.Spec, m.Annotations)
 }
 
-func podsOfWorkers(kind, podPrefix string, spec apiv1.ConnectSpec, annotations map[string]string) pods {
-	p := pods{kind: kind, base: field.NewPath("spec", "template"), secrets: secretVolumes(spec), final: true, count: 1}
+// templateOfWorkers builds the input of the volume rules for the worker pods of a KafkaConnect or KafkaMirrorMaker2.
+func templateOfWorkers(kind, podPrefix string, spec apiv1.ConnectSpec, annotations map[string]string) podTemplate {
+	p := podTemplate{kind: kind, templatePath: field.NewPath("spec", "template"),
+		secretVolumes: secretVolumeNames(spec), definesAllVolumes: true, nodeCount: 1}
 	if spec.Replicas != nil {
-		p.count = *spec.Replicas
+		p.nodeCount = *spec.Replicas
 	}
-	p.nodes = workerNodes(podPrefix, p.count)
+	p.nodes = workerNodes(podPrefix, p.nodeCount)
 	if t := spec.Template; t != nil {
 		p.pod = t.Pod
-		p.containers = containers(p.base, named{"connectContainer", t.ConnectContainer}, named{"initContainer", t.InitContainer})
-		p.misplaced = misplaced(p.base.Child("buildPod"), t.BuildPod)
+		p.containers = containersOf(p.templatePath,
+			namedContainerTemplate{"connectContainer", t.ConnectContainer}, namedContainerTemplate{"initContainer", t.InitContainer})
+		p.misplacedPaths = misplacedPathsInPod(p.templatePath.Child("buildPod"), t.BuildPod)
 	}
-	return p.withList(annotations)
+	return p.withTemplatedVolumes(annotations)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-var templatedVolumeItemsCollide = rule.Rule[pods]{
+var templatedVolumeItemsCollide = rule.Rule[podTemplate]{
 	Name:         "templated-volume-items-collide",
 	Summary:      "Two items of a volume have the same path.",
 	Reads:        rule.ReadsValue,
@@ -19,9 +19,9 @@ var templatedVolumeItemsCollide = rule.Rule[pods]{
 	Check:        checkTemplatedVolumeItemsCollide,
 }
 
-func checkTemplatedVolumeItemsCollide(p pods) []rule.Finding {
+func checkTemplatedVolumeItemsCollide(p podTemplate) []rule.Finding {
 	var paths []sourceText
-	for _, t := range p.texts {
+	for _, t := range p.sourceTexts {
 		if t.role == rolePath {
 			paths = append(paths, t)
 		}
@@ -31,29 +31,31 @@ func checkTemplatedVolumeItemsCollide(p pods) []rule.Finding {
 	}
 	nodes := nodesWithinLimit(p.nodes, paths)
 	var found []rule.Finding
-	for i, v := range p.list {
+	for i, v := range p.templated {
 		if v.Secret != nil && len(v.Secret.Items) > 1 {
-			found = append(found, itemsCollide(p.listPath.Index(i).Child("secret", "items"), v.Name, v.Secret.Items, nodes)...)
+			found = append(found, checkItemPathCollisions(p.templatedListPath.Index(i).Child("secret", "items"),
+				v.Name, v.Secret.Items, nodes)...)
 		}
 		if v.ConfigMap != nil && len(v.ConfigMap.Items) > 1 {
-			found = append(found, itemsCollide(p.listPath.Index(i).Child("configMap", "items"), v.Name, v.ConfigMap.Items, nodes)...)
+			found = append(found, checkItemPathCollisions(p.templatedListPath.Index(i).Child("configMap", "items"),
+				v.Name, v.ConfigMap.Items, nodes)...)
 		}
 	}
 	return found
 }
 
-// itemsCollide refuses each item of a Secret or ConfigMap volume whose path equals that of an earlier item after placeholders
-// such as {nodeId} are replaced. An item is reported only once, for the first node on which the paths collide.
-func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nodes []templating.Node) []rule.Finding {
+// checkItemPathCollisions refuses each item of a Secret or ConfigMap volume whose path equals that of an earlier item after
+// placeholders such as {nodeId} are replaced. An item is reported only once, for the first node on which the paths collide.
+func checkItemPathCollisions(itemsPath *field.Path, volume string, items []corev1.KeyToPath, nodes []templating.Node) []rule.Finding {
 	var found []rule.Finding
 	reported := map[int]bool{}
 	for _, n := range nodes {
-		first := make(map[string]int, len(items))
+		firstIndexByPath := make(map[string]int, len(items))
 		for i, item := range items {
 			file := path.Clean(templating.Replace(item.Path, n))
-			j, dup := first[file]
+			j, dup := firstIndexByPath[file]
 			if !dup {
-				first[file] = i
+				firstIndexByPath[file] = i
 				continue
 			}
 			if item.Path == "" || reported[i] {
@@ -61,8 +63,9 @@ func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nod
 			}
 			reported[i] = true
 			found = append(found, rule.Finding{
-				// The finding does not identify the item, so that swapping the two items does not make the fault look new.
-				Severity: rule.Refuse, Path: base.Index(i).Child("path"), Element: volume, Value: file,
+				// Element names the volume and not the item. An update is refused only for new findings, and swapping the two
+				// items must not make an existing finding look new.
+				Severity: rule.Refuse, Path: itemsPath.Index(i).Child("path"), Element: volume, Value: file,
 				Message: fmt.Sprintf("for node %d, items[%d] has this path too: give each item its own", n.ID, j),
 			})
 		}
@@ -70,7 +73,7 @@ func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nod
 	return found
 }
 
-var pathMessages = map[templating.PathFault]string{
+var pathFaultMessages = map[templating.PathFault]string{
 	templating.PathEmpty:          "an item needs a path: set the file's name in the volume",
 	templating.PathAbsolute:       "a path in a volume must be relative: remove the leading /",
 	templating.PathStartsWithDots: "a path in a volume must not start with ..: name a file inside the volume",

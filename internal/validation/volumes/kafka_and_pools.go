@@ -11,173 +11,184 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// kafkaJoin is the input of the rules that check a Kafka's volumes together with its node pools. all has one entry for each
-// known pool that is not being deleted, sorted by the pool's name. Most of these rules are about templated volumes, whose
-// placeholders, such as {nodeId}, are replaced for each node.
-type kafkaJoin struct {
-	ofKafka
-	all     []combination
+// A node pool's pods get their volumes and mounts partly from the pool and partly from its Kafka. This file merges the two, for
+// the rules that need both resources. Most of these rules are about templated volumes, whose placeholders, such as {nodeId},
+// are replaced for each node.
+
+// kafkaWithPools is the input of the rules that check a Kafka's volumes together with its node pools.
+type kafkaWithPools struct {
+	parsedKafka
+	// pools has one entry for each known pool that is not being deleted, sorted by the pool's name.
+	pools   []poolVolumes
 	related rule.Related
 }
 
-var kafkaRules = []rule.Rule[kafkaJoin]{
+var kafkaRules = []rule.Rule[kafkaWithPools]{
 	kafkaMountOfNoVolume,
 	kafkaTemplatedVolumesUnused,
 	kafkaTemplatedVolumeExpansion,
-	kafkaTemplatedVolumeClaimShared,
+	kafkaTemplatedVolumePVCShared,
 }
 
-// maxCombined limits how many volumes and mounts are checked across a Kafka's pools, because each pool may inherit all of the Kafka's.
-const maxCombined = 100_000
+// maxVolumesAndMounts limits how many volumes and mounts are checked across all pools of a Kafka. Each pool may inherit all of
+// the Kafka's volumes, so without a limit the work would grow as pools times volumes.
+const maxVolumesAndMounts = 100_000
 
-func joinOfKafka(kafka *apiv1.Kafka, related rule.Related) kafkaJoin {
-	j := kafkaJoin{ofKafka: readKafka(kafka), related: related}
+func newKafkaWithPools(kafka *apiv1.Kafka, related rule.Related) kafkaWithPools {
+	in := kafkaWithPools{parsedKafka: parseKafka(kafka), related: related}
 	for i := range related.Pools {
 		if related.Pools[i].DeletionTimestamp == nil {
-			j.all = append(j.all, combination{pool: &related.Pools[i]})
+			in.pools = append(in.pools, poolVolumes{pool: &related.Pools[i]})
 		}
 	}
-	slices.SortFunc(j.all, func(a, b combination) int { return cmp.Compare(a.pool.Name, b.pool.Name) })
-	var inherits *combination // shared by all pools that only inherit the Kafka's volumes and mounts
-	combined := 0
-	for i := range j.all {
-		pool, leaveOut := j.all[i].pool, combined > maxCombined
-		adds := pool.Spec.Template != nil || pool.Annotations[apiv1.AnnotationPodTemplatedVolumes] != ""
-		if inherits != nil && !adds && !leaveOut {
-			j.all[i] = *inherits
-			j.all[i].pool = pool
+	slices.SortFunc(in.pools, func(a, b poolVolumes) int { return cmp.Compare(a.pool.Name, b.pool.Name) })
+	var inheritedVolumes *poolVolumes // shared by all pools that only inherit the Kafka's volumes and mounts
+	checkedCount := 0
+	for i := range in.pools {
+		pool, overLimit := in.pools[i].pool, checkedCount > maxVolumesAndMounts
+		hasOwnTemplate := pool.Spec.Template != nil || pool.Annotations[apiv1.AnnotationPodTemplatedVolumes] != ""
+		if inheritedVolumes != nil && !hasOwnTemplate && !overLimit {
+			in.pools[i] = *inheritedVolumes
+			in.pools[i].pool = pool
 		} else {
-			j.all[i] = combine(j.ofKafka, pool, leaveOut)
+			in.pools[i] = mergePoolVolumes(in.parsedKafka, pool, overLimit)
 		}
-		if !adds && !leaveOut {
-			inherits = &j.all[i]
+		if !hasOwnTemplate && !overLimit {
+			inheritedVolumes = &in.pools[i]
 		}
-		combined += len(j.all[i].names) + len(j.all[i].mounts)
+		checkedCount += len(in.pools[i].volumeNames) + len(in.pools[i].mounts)
 	}
-	return j
+	return in
 }
 
-func (j kafkaJoin) listPath() *field.Path {
-	if len(templatedOf(j.kafka.Spec.Kafka.Template)) == 0 {
+// templatedListPath returns where the Kafka lists its templated volumes: in the field templatedVolumes, or else in an annotation.
+func (in kafkaWithPools) templatedListPath() *field.Path {
+	if len(templatedVolumesField(in.kafka.Spec.Kafka.Template)) == 0 {
 		return annotationPath()
 	}
 	return field.NewPath("spec", "kafka", "template", "pod", "templatedVolumes")
 }
 
-func templatedOf(t *apiv1.KafkaTemplate) []apiv1.TemplatedVolume {
+func templatedVolumesField(t *apiv1.KafkaTemplate) []apiv1.TemplatedVolume {
 	if t == nil || t.Pod == nil {
 		return nil
 	}
 	return t.Pod.TemplatedVolumes
 }
 
-// poolJoin is the input of the rules that check a pool's volumes together with its Kafka. It is the zero value if the Kafka is
-// unknown.
-type poolJoin struct {
-	ofKafka
-	combination
+// poolWithKafka is the input of the rules that check a pool's volumes together with its Kafka. It is the zero value if the
+// Kafka is unknown.
+type poolWithKafka struct {
+	parsedKafka
+	poolVolumes
 	related rule.Related
 }
 
-var poolRules = []rule.Rule[poolJoin]{
+var poolRules = []rule.Rule[poolWithKafka]{
 	poolMountOfNoVolume,
 	poolTemplatedVolumesDropped,
 	poolTemplatedVolumeExpansion,
-	poolTemplatedVolumeClaimShared,
+	poolTemplatedVolumePVCShared,
 }
 
-func joinOfPool(pool *apiv1.KafkaNodePool, related rule.Related) poolJoin {
+func newPoolWithKafka(pool *apiv1.KafkaNodePool, related rule.Related) poolWithKafka {
 	if related.Kafka == nil {
-		return poolJoin{}
+		return poolWithKafka{}
 	}
-	k := readKafka(related.Kafka)
-	return poolJoin{ofKafka: k, combination: combine(k, pool, false), related: related}
+	k := parseKafka(related.Kafka)
+	return poolWithKafka{parsedKafka: k, poolVolumes: mergePoolVolumes(k, pool, false), related: related}
 }
 
-// combination has the volumes and mounts that one pool's pods get from the pool and its Kafka together.
-type combination struct {
+// poolVolumes has the volumes and mounts that one pool's pods get from the pool and its Kafka together.
+type poolVolumes struct {
 	pool *apiv1.KafkaNodePool
-	// kafkaList reports that the pool's pods get the Kafka's templated volumes, and not a list of the pool. kafkaPod reports
-	// that the pool has no pod template of its own, so the Kafka's applies.
-	kafkaList, kafkaPod bool
-	// podWithoutList reports that the pods have a pod template, from the pool or the Kafka, but no templated volumes. names has
-	// the names of all their volumes, and mounts has the mounts of all their containers.
-	podWithoutList bool
-	names          map[string]bool
-	mounts         []placedMount
-	// unreadable reports that the volumes are unknown, because an annotation cannot be parsed or maxCombined was reached.
-	unreadable bool
-	bySluice   bool // Sluice runs these pods
+	// inheritsTemplatedVolumes reports that the pods get the Kafka's templated volumes, and not the pool's. inheritsPodTemplate
+	// reports that the pool has no pod template of its own, so the Kafka's applies.
+	inheritsTemplatedVolumes, inheritsPodTemplate bool
+	// hasPodTemplateWithoutList reports that the pods have a pod template, from the pool or the Kafka, but no list of templated
+	// volumes.
+	hasPodTemplateWithoutList bool
+	// volumeNames has the names of all volumes of the pods, and mounts has the mounts of all their containers.
+	volumeNames map[string]bool
+	mounts      []poolMount
+	// volumesUnknown is true if the annotation with the templated volumes cannot be parsed, or if maxVolumesAndMounts was
+	// exceeded.
+	volumesUnknown bool
+	runBySluice    bool // Sluice runs these pods
 }
 
-// placedMount is a mount with its position in the Kafka or the pool.
-type placedMount struct {
-	name   string // the name of the mounted volume
-	ofPool bool
-	field  string // the container's field in the template, such as kafkaContainer
-	list   *field.Path
-	index  int
+// poolMount is a mount of a pool's pods, with its position in the resource that defines it: the pool if fromPool is true, and
+// otherwise the Kafka.
+type poolMount struct {
+	name           string // the name of the mounted volume
+	fromPool       bool
+	containerField string // the container's field in the template, such as kafkaContainer
+	listPath       *field.Path
+	index          int
 }
 
 // path returns the path of the mount's name in the Kafka or the pool. It is built on demand, because most mounts have no finding.
-func (m placedMount) path() *field.Path {
-	return m.list.Index(m.index).Child("name")
+func (m poolMount) path() *field.Path {
+	return m.listPath.Index(m.index).Child("name")
 }
 
-// ofKafka is a Kafka with its templated volumes. The list is parsed once for all pools, and err is the error from parsing it.
-type ofKafka struct {
-	kafka *apiv1.Kafka
-	list  templating.Applied
-	err   error
+// parsedKafka is a Kafka with its templated volumes, which are parsed once for all pools.
+type parsedKafka struct {
+	kafka     *apiv1.Kafka
+	templated templating.Applied
+	parseErr  error
 }
 
-func readKafka(kafka *apiv1.Kafka) ofKafka {
-	k := ofKafka{kafka: kafka}
-	k.list, k.err = templating.ForKafkaNode(kafka, nil)
+func parseKafka(kafka *apiv1.Kafka) parsedKafka {
+	k := parsedKafka{kafka: kafka}
+	k.templated, k.parseErr = templating.ForKafkaNode(kafka, nil)
 	return k
 }
 
-// combine merges the volumes and mounts of a pool and its Kafka. With leaveOut, it skips them and marks the result as unreadable.
-func combine(k ofKafka, pool *apiv1.KafkaNodePool, leaveOut bool) combination {
-	kt, pt := k.kafka.Spec.Kafka.Template, pool.Spec.Template
+// mergePoolVolumes merges the volumes and mounts of a pool and its Kafka. If overLimit is true, it skips that work and sets
+// volumesUnknown.
+func mergePoolVolumes(k parsedKafka, pool *apiv1.KafkaNodePool, overLimit bool) poolVolumes {
+	kafkaTemplate, poolTemplate := k.kafka.Spec.Kafka.Template, pool.Spec.Template
 	list, err := templating.ForKafkaNode(nil, pool)
+	// An empty Kind means that the pool does not override the Kafka's templated volumes.
 	if list.Kind == "" {
-		list, err = k.list, k.err
+		list, err = k.templated, k.parseErr
 	}
-	pod, podOfPool := templating.PodTemplate(kt, pt)
-	c := combination{
-		pool: pool, kafkaList: list.Kind == apiv1.KindKafka, kafkaPod: !podOfPool,
-		names: map[string]bool{}, unreadable: err != nil || leaveOut, bySluice: k.kafka.HandedOver(),
+	pod, podFromPool := templating.PodTemplate(kafkaTemplate, poolTemplate)
+	c := poolVolumes{
+		pool: pool, inheritsTemplatedVolumes: list.Kind == apiv1.KindKafka, inheritsPodTemplate: !podFromPool,
+		volumeNames: map[string]bool{}, volumesUnknown: err != nil || overLimit, runBySluice: k.kafka.HandedOver(),
 	}
-	if leaveOut {
+	if overLimit {
 		return c
 	}
 	if pod != nil {
-		c.podWithoutList = len(list.Volumes) == 0
+		c.hasPodTemplateWithoutList = len(list.Volumes) == 0
 		for _, v := range pod.Volumes {
-			c.names[v.Name] = true
+			c.volumeNames[v.Name] = true
 		}
 	}
 	for _, v := range list.Volumes {
-		c.names[v.Name] = true
+		c.volumeNames[v.Name] = true
 	}
-	kafkaContainer, containerOfPool := templating.KafkaContainer(kt, pt)
-	c.place("kafkaContainer", kafkaContainer, containerOfPool)
-	initContainer, initOfPool := templating.InitContainer(kt, pt)
-	c.place("initContainer", initContainer, initOfPool)
+	kafkaContainer, containerFromPool := templating.KafkaContainer(kafkaTemplate, poolTemplate)
+	c.addContainerMounts("kafkaContainer", kafkaContainer, containerFromPool)
+	initContainer, initFromPool := templating.InitContainer(kafkaTemplate, poolTemplate)
+	c.addContainerMounts("initContainer", initContainer, initFromPool)
 	return c
 }
 
-func (c *combination) place(containerField string, t *apiv1.ContainerTemplate, ofPool bool) {
+func (c *poolVolumes) addContainerMounts(containerField string, t *apiv1.ContainerTemplate, fromPool bool) {
 	if t == nil {
 		return
 	}
 	path := field.NewPath("spec", "kafka", "template", containerField, "volumeMounts")
-	if ofPool {
+	if fromPool {
 		path = field.NewPath("spec", "template", containerField, "volumeMounts")
 	}
 	c.mounts = slices.Grow(c.mounts, len(t.VolumeMounts))
 	for i := range t.VolumeMounts {
-		c.mounts = append(c.mounts, placedMount{name: t.VolumeMounts[i].Name, ofPool: ofPool, field: containerField, list: path, index: i})
+		c.mounts = append(c.mounts, poolMount{name: t.VolumeMounts[i].Name, fromPool: fromPool,
+			containerField: containerField, listPath: path, index: i})
 	}
 }

@@ -18,24 +18,24 @@ const mountRoot = "/mnt"
 
 // mount is one mount of a container, with its position in the resource.
 type mount struct {
-	place
+	fieldLocation
 	container string
 	*corev1.VolumeMount
 }
 
-// element identifies the mount in findings.
-func (m mount) element() string { return m.container + "/" + m.Name }
+// findingElement identifies the mount in findings.
+func (m mount) findingElement() string { return m.container + "/" + m.Name }
 
 // eachMount calls do for every mount of every container.
-func (p pods) eachMount(do func(m mount)) {
+func (p podTemplate) eachMount(do func(m mount)) {
 	for _, c := range p.containers {
 		for i := range c.mounts {
-			do(mount{place: place{list: c.path, index: i}, container: c.name, VolumeMount: &c.mounts[i]})
+			do(mount{fieldLocation: fieldLocation{listPath: c.path, index: i}, container: c.name, VolumeMount: &c.mounts[i]})
 		}
 	}
 }
 
-var mountPlaceholder = rule.Rule[pods]{
+var mountPlaceholder = rule.Rule[podTemplate]{
 	Name: "mount-placeholder",
 	Summary: "Placeholders are not replaced in mounts, which are identical on every node. If the mounted volume is not templated, the rule only " +
 		"warns.",
@@ -43,21 +43,23 @@ var mountPlaceholder = rule.Rule[pods]{
 	Check:        checkMountPlaceholder,
 }
 
-func checkMountPlaceholder(p pods) []rule.Finding {
+// checkMountPlaceholder reports placeholders such as {nodeId} in a mount. They are replaced only in the source of a templated
+// volume, such as the name of its Secret.
+func checkMountPlaceholder(p podTemplate) []rule.Finding {
 	var templated map[string]bool
 	var found []rule.Finding
 	p.eachMount(func(m mount) {
 		for _, t := range [...]struct{ name, text string }{
 			{"name", m.Name}, {"mountPath", m.MountPath}, {"subPath", m.SubPath}, {"subPathExpr", m.SubPathExpr},
 		} {
-			why := literalPlaceholder(t.text)
+			why := describeUnreplacedPlaceholder(t.text)
 			if why == "" {
 				continue
 			}
 			if templated == nil {
-				templated = pods{list: p.list}.names()
+				templated = podTemplate{templated: p.templated}.volumeNames()
 			}
-			f := rule.Finding{Path: m.child(t.name), Element: m.element(), Value: t.text,
+			f := rule.Finding{Path: m.siblingPath(t.name), Element: m.findingElement(), Value: t.text,
 				Message: why + "; mounts are the same on every node: use placeholders in the name of the volume's Secret, ConfigMap or claim"}
 			if templated[m.Name] && templating.HasPlaceholder(t.text) {
 				f.Severity = rule.Refuse
@@ -68,7 +70,7 @@ func checkMountPlaceholder(p pods) []rule.Finding {
 	return found
 }
 
-var mountPath = rule.Rule[pods]{
+var mountPath = rule.Rule[podTemplate]{
 	Name:           "mount-path",
 	Summary:        "Volumes must be mounted at `/mnt` or below, where they cannot hide files of the image.",
 	Reads:          rule.ReadsValue,
@@ -77,7 +79,7 @@ var mountPath = rule.Rule[pods]{
 	Check:          checkMountPath,
 }
 
-func checkMountPath(p pods) []rule.Finding {
+func checkMountPath(p podTemplate) []rule.Finding {
 	var found []rule.Finding
 	p.eachMount(func(m mount) {
 		clean := path.Clean(m.MountPath)
@@ -89,12 +91,13 @@ func checkMountPath(p pods) []rule.Finding {
 		if m.MountPath != "" && clean != m.MountPath {
 			why = fmt.Sprintf("it is %s, and %s", words.Quote(clean), why)
 		}
-		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.child("mountPath"), Element: m.element(), Value: m.MountPath, Message: why})
+		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.siblingPath("mountPath"),
+			Element: m.findingElement(), Value: m.MountPath, Message: why})
 	})
 	return found
 }
 
-var mountPathDuplicate = rule.Rule[pods]{
+var mountPathDuplicate = rule.Rule[podTemplate]{
 	Name:         "mount-path-duplicate",
 	Summary:      "A container mounts two volumes at the same path.",
 	Reads:        rule.ReadsValue,
@@ -102,20 +105,21 @@ var mountPathDuplicate = rule.Rule[pods]{
 	Check:        checkMountPathDuplicate,
 }
 
-func checkMountPathDuplicate(p pods) []rule.Finding {
+func checkMountPathDuplicate(p podTemplate) []rule.Finding {
 	var found []rule.Finding
 	for _, c := range p.containers {
-		first := make(map[string]int, len(c.mounts))
+		firstIndexByPath := make(map[string]int, len(c.mounts))
 		for i, m := range c.mounts {
 			clean := path.Clean(m.MountPath)
-			j, dup := first[clean]
+			j, dup := firstIndexByPath[clean]
 			switch {
 			case m.MountPath == "":
 			case !dup:
-				first[clean] = i
+				firstIndexByPath[clean] = i
 			default:
 				found = append(found, rule.Finding{
-					// The finding does not identify the mount, so that swapping the two mounts does not make the fault look new.
+					// Element names the container and not the mount. An update is refused only for new findings, and swapping
+					// the two mounts must not make an existing finding look new.
 					Severity: rule.Refuse, Path: c.path.Index(i).Child("mountPath"), Element: c.name, Value: clean,
 					Message: fmt.Sprintf("volumeMounts[%d] of this container has this path too: use another one", j),
 				})

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestMountWithoutVolumeSaysWhereToDefineTheVolume(t *testing.T) {
+func TestErrorForAMountWithoutAVolumeSaysWhereToDefineIt(t *testing.T) {
 	const (
 		mount   = "kafkaContainer: {volumeMounts: [{name: creds, mountPath: /mnt/creds}]}"
 		other   = "[{name: other, secret: {secretName: s}}]"

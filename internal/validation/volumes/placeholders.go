@@ -24,54 +24,57 @@ const (
 )
 
 // sourceText is a string in a volume's source that may contain the placeholders {nodeId} and {nodePodName}: the name of a
-// Secret, ConfigMap or PVC, or the key or path of an item. place says where the string is in the resource.
+// Secret, ConfigMap or PVC, or the key or path of an item. fieldLocation says where the string is in the resource.
 type sourceText struct {
-	place
+	fieldLocation
 	volume string
 	text   string
 	role   textRole
 }
 
-// appendTexts appends the names, keys and paths of a volume in which placeholders are replaced.
-func appendTexts(texts []sourceText, at place, volume string, secret *corev1.SecretVolumeSource, configMap *corev1.ConfigMapVolumeSource,
-	pvc *corev1.PersistentVolumeClaimVolumeSource,
+// appendVolumeTexts appends the names, keys and paths of a volume in which placeholders are replaced.
+func appendVolumeTexts(texts []sourceText, at fieldLocation, volume string, secret *corev1.SecretVolumeSource,
+	configMap *corev1.ConfigMapVolumeSource, pvc *corev1.PersistentVolumeClaimVolumeSource,
 ) []sourceText {
 	if secret != nil {
-		texts = appendSource(texts, at, volume, "secret", "secretName", secret.SecretName, secret.Items)
+		texts = appendSourceTexts(texts, at, volume, "secret", "secretName", secret.SecretName, secret.Items)
 	}
 	if configMap != nil {
-		texts = appendSource(texts, at, volume, "configMap", "name", configMap.Name, configMap.Items)
+		texts = appendSourceTexts(texts, at, volume, "configMap", "name", configMap.Name, configMap.Items)
 	}
 	if pvc != nil {
-		texts = appendSource(texts, at, volume, "persistentVolumeClaim", "claimName", pvc.ClaimName, nil)
+		texts = appendSourceTexts(texts, at, volume, "persistentVolumeClaim", "claimName", pvc.ClaimName, nil)
 	}
 	return texts
 }
 
-func appendSource(texts []sourceText, at place, volume, source, nameField, name string, items []corev1.KeyToPath) []sourceText {
+func appendSourceTexts(texts []sourceText, at fieldLocation, volume, source, nameField, name string,
+	items []corev1.KeyToPath,
+) []sourceText {
 	at.source, at.field = source, nameField
-	texts = append(texts, sourceText{place: at, volume: volume, text: name, role: roleName})
+	texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: name, role: roleName})
 	for i, item := range items {
-		at.inItem, at.item, at.field = true, i, "key"
-		texts = append(texts, sourceText{place: at, volume: volume, text: item.Key, role: roleKey})
+		at.inItem, at.itemIndex, at.field = true, i, "key"
+		texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: item.Key, role: roleKey})
 		at.field = "path"
-		texts = append(texts, sourceText{place: at, volume: volume, text: item.Path, role: rolePath})
+		texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: item.Path, role: rolePath})
 	}
 	return texts
 }
 
-// textsOf returns the names, keys and paths of all templated volumes in list.
-func textsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []sourceText {
+// sourceTextsOf returns the names, keys and paths of all templated volumes in list.
+func sourceTextsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []sourceText {
 	texts := make([]sourceText, 0, len(list))
 	for i := range list {
 		v := &list[i]
-		texts = appendTexts(texts, place{list: listPath, index: i}, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
+		texts = appendVolumeTexts(texts, fieldLocation{listPath: listPath, index: i},
+			v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
 	}
 	return texts
 }
 
-// badPlaceholder describes what is wrong with the braces in s. It returns an empty string if they are valid.
-func badPlaceholder(s string) string {
+// describeInvalidBraces describes what is wrong with the braces in s. It returns an empty string if they are valid.
+func describeInvalidBraces(s string) string {
 	if strings.Count(s, "{") == strings.Count(s, templating.PlaceholderNodeID)+strings.Count(s, templating.PlaceholderNodePodName) {
 		return ""
 	}
@@ -85,9 +88,9 @@ func badPlaceholder(s string) string {
 	return ""
 }
 
-const writePlaceholder = "use " + templating.PlaceholderNodeID + " or " + templating.PlaceholderNodePodName
+const placeholderAdvice = "use " + templating.PlaceholderNodeID + " or " + templating.PlaceholderNodePodName
 
-var templatedVolumePlaceholder = rule.Rule[pods]{
+var templatedVolumePlaceholder = rule.Rule[podTemplate]{
 	Name:         "templated-volume-placeholder",
 	Summary:      "The only valid placeholders are `{nodeId}` and `{nodePodName}`. Other braces in an item's path only cause a warning.",
 	Reads:        rule.ReadsValue,
@@ -95,40 +98,40 @@ var templatedVolumePlaceholder = rule.Rule[pods]{
 	Check:        checkTemplatedVolumePlaceholder,
 }
 
-func checkTemplatedVolumePlaceholder(p pods) []rule.Finding {
+func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	for _, t := range p.texts {
-		why := badPlaceholder(t.text)
+	for _, t := range p.sourceTexts {
+		why := describeInvalidBraces(t.text)
 		if why == "" {
 			continue
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: t.path(), Element: t.volume, Value: t.text,
-			Message: why + ", and braces are not allowed here: " + writePlaceholder}
+			Message: why + ", and braces are not allowed here: " + placeholderAdvice}
 		if t.role == rolePath {
 			f.Severity = rule.Warn
-			f.Message = why + ": " + writePlaceholder + " if one was meant"
+			f.Message = why + ": " + placeholderAdvice + " if one was meant"
 		}
 		found = append(found, f)
 	}
 	return found
 }
 
-var volumePlaceholderLiteral = rule.Rule[pods]{
+var volumePlaceholderLiteral = rule.Rule[podTemplate]{
 	Name:    "volume-placeholder-literal",
 	Summary: "Placeholders are replaced only in `templatedVolumes`, not in `volumes`.",
 	Reads:   rule.ReadsValue,
 	Check:   checkVolumePlaceholderLiteral,
 }
 
-// checkVolumePlaceholderLiteral only warns, because plain volumes are never expanded, and a volume that works with literal braces
-// must keep working.
-func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
+// checkVolumePlaceholderLiteral reports placeholders in template.pod.volumes, where they are never replaced. It only warns,
+// because an existing volume may work with literal braces, and must keep working.
+func checkVolumePlaceholderLiteral(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	base := p.base.Child("pod", "volumes")
-	for i, v := range p.volumes() {
-		at := place{list: base, index: i}
-		texts := appendTexts(nil, at, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
-		raw := func(name string, j *apiextensionsv1.JSON) {
+	base := p.templatePath.Child("pod", "volumes")
+	for i, v := range p.plainVolumes() {
+		at := fieldLocation{listPath: base, index: i}
+		texts := appendVolumeTexts(nil, at, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
+		addPlaceholdersInJSON := func(name string, j *apiextensionsv1.JSON) {
 			// These sources are raw JSON, which is full of braces, so only the two exact placeholders are searched for.
 			if j == nil {
 				return
@@ -136,15 +139,15 @@ func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
 			for _, known := range []string{templating.PlaceholderNodeID, templating.PlaceholderNodePodName} {
 				if strings.Contains(string(j.Raw), known) {
 					at.field = name
-					texts = append(texts, sourceText{place: at, volume: v.Name, text: known})
+					texts = append(texts, sourceText{fieldLocation: at, volume: v.Name, text: known})
 				}
 			}
 		}
-		raw("emptyDir", v.EmptyDir)
-		raw("csi", v.CSI)
-		raw("image", v.Image)
+		addPlaceholdersInJSON("emptyDir", v.EmptyDir)
+		addPlaceholdersInJSON("csi", v.CSI)
+		addPlaceholdersInJSON("image", v.Image)
 		for _, t := range texts {
-			if why := literalPlaceholder(t.text); why != "" {
+			if why := describeUnreplacedPlaceholder(t.text); why != "" {
 				found = append(found, rule.Finding{Path: t.path(), Element: v.Name, Value: t.text, Message: why + ": " +
 					"a volume that differs from node to node belongs in template.pod.templatedVolumes"})
 			}
@@ -153,14 +156,14 @@ func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
 	return found
 }
 
-// literalPlaceholder describes a placeholder or a stray brace in a text in which placeholders are not replaced. It returns an
-// empty string if there is none.
-func literalPlaceholder(s string) string {
+// describeUnreplacedPlaceholder describes a placeholder or a stray brace in a text in which placeholders are not replaced. It
+// returns an empty string if there is none.
+func describeUnreplacedPlaceholder(s string) string {
 	if !strings.Contains(s, "{") {
 		return ""
 	}
 	if known, _, _ := templating.Placeholders(s); len(known) > 0 {
 		return known[0] + " is not replaced"
 	}
-	return badPlaceholder(s)
+	return describeInvalidBraces(s)
 }

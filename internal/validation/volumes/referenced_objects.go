@@ -25,24 +25,24 @@ type Object struct {
 func Objects(object any, related rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		p := podsOfKafka(o, nil, related)
-		p.nodes = kafkaListNodes(joinOfKafka(o, related).all, related)
-		return p.objects()
+		p := templateOfKafka(o, nil, related)
+		p.nodes = nodesInheritingTemplatedVolumes(newKafkaWithPools(o, related).pools, related)
+		return p.referencedObjects()
 	case *apiv1.KafkaNodePool:
-		return podsOfPool(o, related).objects()
+		return templateOfPool(o, related).referencedObjects()
 	case *apiv1.KafkaConnect:
-		return podsOfConnect(o).objects()
+		return templateOfConnect(o).referencedObjects()
 	case *apiv1.KafkaMirrorMaker2:
-		return podsOfMirrorMaker2(o).objects()
+		return templateOfMirrorMaker2(o).referencedObjects()
 	}
 	return nil
 }
 
-func (p pods) objects() []Object {
+func (p podTemplate) referencedObjects() []Object {
 	var objects []Object
-	nodes := nodesWithinLimit(p.nodes, p.texts)
-	for i, v := range p.list {
-		at := p.listPath.Index(i)
+	nodes := nodesWithinLimit(p.nodes, p.sourceTexts)
+	for i, v := range p.templated {
+		at := p.templatedListPath.Index(i)
 		kind, name, optional := "", "", false
 		switch {
 		case v.Secret != nil:
@@ -59,7 +59,7 @@ func (p pods) objects() []Object {
 			continue
 		}
 		for _, n := range nodes {
-			if text := templating.Replace(name, n); invalidText(roleName, text) == "" {
+			if text := templating.Replace(name, n); explainInvalidText(roleName, text) == "" {
 				objects = append(objects, Object{Kind: kind, Name: text, Path: at, Node: n.ID})
 			}
 		}

@@ -12,29 +12,34 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var templatedVolumeExpansion = rule.Rule[pods]{
+// The rules in this file "expand" the names, keys and paths in templated volumes: they replace the placeholders {nodeId} and
+// {nodePodName} for each node. They then check that Kubernetes would accept the result. The rules named join-... check a Kafka
+// together with its node pools, and mark their findings as Joining.
+
+var templatedVolumeExpansion = rule.Rule[podTemplate]{
 	Name:         "templated-volume-expansion",
 	Summary:      "A name, key or path is invalid after its placeholders are replaced.",
 	StopsCluster: true,
 	Check:        checkTemplatedVolumeExpansion,
 }
 
-func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
-	texts := p.texts
+func checkTemplatedVolumeExpansion(p podTemplate) []rule.Finding {
+	texts := p.sourceTexts
 	if len(texts) == 0 {
 		return nil
 	}
 	var found []rule.Finding
-	byID, byPodName := nodesWithinLimit(representativeNodes(p.nodes, false), texts), nodesWithinLimit(representativeNodes(p.nodes, true), texts)
+	nodesForID, nodesForPodName := nodesWithinLimit(representativeNodes(p.nodes, false), texts),
+		nodesWithinLimit(representativeNodes(p.nodes, true), texts)
 	for _, t := range texts {
-		if t.role != rolePath && badPlaceholder(t.text) != "" {
+		if t.role != rolePath && describeInvalidBraces(t.text) != "" {
 			continue // the rule templated-volume-placeholder reports this text
 		}
-		nodes := byID
+		nodes := nodesForID
 		if strings.Contains(t.text, templating.PlaceholderNodePodName) {
-			nodes = byPodName
+			nodes = nodesForPodName
 		}
-		if node, why := invalidExpansion(t, nodes); why != "" {
+		if node, why := findInvalidExpansion(t, nodes); why != "" {
 			f := rule.Finding{Severity: rule.Refuse, Path: t.path(), Element: t.volume, Value: t.text, Message: why}
 			if templating.HasPlaceholder(t.text) {
 				f.Message = fmt.Sprintf("for node %d it becomes %s: %s", node.ID, words.Quote(templating.Replace(t.text, node)), why)
@@ -45,24 +50,25 @@ func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
 	return found
 }
 
-// invalidExpansion returns the first node for which a text expands to a value that Kubernetes rejects, and the reason. The reason
-// is empty if the text is valid for all nodes.
-func invalidExpansion(t sourceText, nodes []templating.Node) (templating.Node, string) {
+// findInvalidExpansion returns the first node for which a text expands to a value that Kubernetes rejects, and the reason. The
+// reason is empty if the text is valid for all nodes.
+func findInvalidExpansion(t sourceText, nodes []templating.Node) (templating.Node, string) {
 	if !templating.HasPlaceholder(t.text) {
 		nodes = nodes[:1]
 	}
 	for _, n := range nodes {
-		if why := invalidText(t.role, templating.Replace(t.text, n)); why != "" {
+		if why := explainInvalidText(t.role, templating.Replace(t.text, n)); why != "" {
 			return n, why
 		}
 	}
 	return templating.Node{}, ""
 }
 
-func invalidText(role textRole, text string) string {
+// explainInvalidText says why Kubernetes rejects an expanded name, key or path, or returns "" if the text is valid.
+func explainInvalidText(role textRole, text string) string {
 	switch role {
 	case roleName:
-		if !isSubdomain(text) {
+		if !isDNSSubdomain(text) {
 			return "the name of a Secret, ConfigMap or claim must be 1 to 253 lowercase letters, digits, '-' and '.', and begin and end with a letter or digit"
 		}
 	case roleKey:
@@ -70,34 +76,36 @@ func invalidText(role textRole, text string) string {
 			return "a key must be 1 to 253 letters, digits, '-', '_' and '.', and cannot be . or start with .."
 		}
 	case rolePath:
-		return pathMessages[templating.CheckItemPath(text)]
+		return pathFaultMessages[templating.CheckItemPath(text)]
 	}
 	return ""
 }
 
-var kafkaTemplatedVolumeExpansion = rule.Rule[kafkaJoin]{
+var kafkaTemplatedVolumeExpansion = rule.Rule[kafkaWithPools]{
 	Name:         "join-templated-volume-expansion",
 	Summary:      "A name in the Kafka's templated volumes becomes invalid when its placeholder is replaced for one of this pool's nodes.",
 	StopsCluster: true,
 	Check:        checkKafkaTemplatedVolumeExpansion,
 }
 
-func checkKafkaTemplatedVolumeExpansion(j kafkaJoin) []rule.Finding {
-	if j.err != nil {
+func checkKafkaTemplatedVolumeExpansion(in kafkaWithPools) []rule.Finding {
+	if in.parseErr != nil {
 		return nil
 	}
-	nodes := kafkaListNodes(j.all, j.related)
+	nodes := nodesInheritingTemplatedVolumes(in.pools, in.related)
 	if len(nodes) == 0 {
 		return nil
 	}
-	p := pods{list: j.list.Volumes, listPath: j.listPath(), nodes: nodes}
-	p.texts = textsOf(p.list, p.listPath)
+	p := podTemplate{templated: in.templated.Volumes, templatedListPath: in.templatedListPath(), nodes: nodes}
+	p.sourceTexts = sourceTextsOf(p.templated, p.templatedListPath)
 	faults := append(checkTemplatedVolumeExpansion(p), checkTemplatedVolumeItemsCollide(p)...)
 	if len(faults) == 0 {
 		return nil
 	}
+	// Report only the faults that depend on the pools. A fault that also occurs for a sample node is already reported by the
+	// rules that check the Kafka alone.
 	foundWithoutPools := map[string]bool{}
-	p.nodes = sampleNodeOfKafka(j.kafka)
+	p.nodes = sampleNodeOfKafka(in.kafka)
 	for _, f := range append(checkTemplatedVolumeExpansion(p), checkTemplatedVolumeItemsCollide(p)...) {
 		foundWithoutPools[f.Path.String()] = true
 	}
@@ -111,26 +119,29 @@ func checkKafkaTemplatedVolumeExpansion(j kafkaJoin) []rule.Finding {
 	return found
 }
 
-var poolTemplatedVolumeExpansion = rule.Rule[poolJoin]{
+var poolTemplatedVolumeExpansion = rule.Rule[poolWithKafka]{
 	Name:  "join-templated-volume-expansion",
 	Check: checkPoolTemplatedVolumeExpansion,
 }
 
 // checkPoolTemplatedVolumeExpansion refuses a pool that inherits the Kafka's templated volumes if a name, key or path in them
 // becomes invalid when its placeholders are replaced with the IDs and pod names of this pool's nodes.
-func checkPoolTemplatedVolumeExpansion(j poolJoin) []rule.Finding {
-	if j.kafka == nil || !j.kafkaList || j.unreadable || j.err != nil || len(j.list.Volumes) == 0 {
+func checkPoolTemplatedVolumeExpansion(in poolWithKafka) []rule.Finding {
+	if in.kafka == nil || !in.inheritsTemplatedVolumes || in.volumesUnknown || in.parseErr != nil || len(in.templated.Volumes) == 0 {
 		return nil
 	}
-	bad := checkTemplatedVolumeExpansion(pods{texts: textsOf(j.list.Volumes, field.NewPath(j.list.Path)), nodes: poolNodes(j.pool, j.related)})
+	faults := checkTemplatedVolumeExpansion(podTemplate{
+		sourceTexts: sourceTextsOf(in.templated.Volumes, field.NewPath(in.templated.Path)),
+		nodes:       poolNodes(in.pool, in.related),
+	})
 	var found []rule.Finding
-	for _, b := range bad {
-		if !templating.HasPlaceholder(b.Value) {
+	for _, fault := range faults {
+		if !templating.HasPlaceholder(fault.Value) {
 			continue // the text is invalid for every pool, so it is reported for the Kafka
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Joining: true, Path: field.NewPath("metadata", "name"), Element: b.Element, Value: j.pool.Name,
-			Message: fmt.Sprintf("%s of Kafka %s cannot be expanded for this pool; %s", b.Path, j.kafka.Name, b.Message),
+			Severity: rule.Refuse, Joining: true, Path: field.NewPath("metadata", "name"), Element: fault.Element, Value: in.pool.Name,
+			Message: fmt.Sprintf("%s of Kafka %s cannot be expanded for this pool; %s", fault.Path, in.kafka.Name, fault.Message),
 		})
 	}
 	return found

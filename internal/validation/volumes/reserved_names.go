@@ -13,23 +13,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var volumeNameReserved = rule.Rule[pods]{
+var volumeNameReserved = rule.Rule[podTemplate]{
 	Name:         "volume-name-reserved",
 	Summary:      "The operator reserves this volume name. If the operator uses the name only in some configurations, the rule warns instead of refusing.",
 	StopsCluster: true,
 	Check:        checkVolumeNameReserved,
 }
 
-func checkVolumeNameReserved(p pods) []rule.Finding {
-	always := reservedNames[p.kind].always
+func checkVolumeNameReserved(p podTemplate) []rule.Finding {
+	alwaysReserved := reservedNamesByKind[p.kind].always
 	var found []rule.Finding
-	p.eachName(func(at place, name string, _ bool) {
+	p.eachVolumeName(func(at fieldLocation, name string, _ bool) {
 		f := rule.Finding{Element: name, Value: name}
 		switch {
-		case always.MatchString(name), p.bySluice && ofSluice(name):
+		case alwaysReserved.MatchString(name), p.runBySluice && hasSluicePrefix(name):
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("the operator itself adds a volume named %s to these pods: use another name", name)
-		case p.sometimes(name):
+		case p.isSometimesReserved(name):
 			f.Message = fmt.Sprintf("in some configurations the operator itself adds a volume named %s to these pods: use another name", name)
 		default:
 			return
@@ -40,66 +40,66 @@ func checkVolumeNameReserved(p pods) []rule.Finding {
 	return found
 }
 
-// reserved are the names of volumes that Strimzi's operator gives to the pods of
-// a kind (KafkaCluster, KafkaConnectCluster, AbstractModel and VolumeUtils in
-// Strimzi's cluster operator).
-type reserved struct {
+// reservedNames matches the names of the volumes that Strimzi's operator itself adds to the pods of one kind of resource
+// (KafkaCluster, KafkaConnectCluster, AbstractModel and VolumeUtils in Strimzi's cluster operator).
+type reservedNames struct {
 	always    *regexp.Regexp // on every pod
 	sometimes *regexp.Regexp // only with some settings or some versions
 }
 
 var (
-	reservedKafka = reserved{
+	reservedKafka = reservedNames{
 		always: regexp.MustCompile(`^(data(-[0-9]+)?|strimzi-tmp|kafka-metrics-and-logging|ready-files)$`),
 		// Strimzi adds rack-volume if the cluster uses rack awareness or node ports, and kube-api-access from version 1.2 on.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access)$`),
 	}
-	reservedConnect = reserved{
+	reservedConnect = reservedNames{
 		always: regexp.MustCompile(`^(strimzi-tmp|kafka-connect-configurations)$`),
 		// Strimzi adds a volume plugin-<name>-<hash> for every plugin that is mounted as an image.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access|plugin-.+-[0-9a-f]+)$`),
 	}
-	reservedMirrorMaker2 = reserved{
+	reservedMirrorMaker2 = reservedNames{
 		always:    regexp.MustCompile(`^(strimzi-tmp|kafka-connect-configurations)$`),
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access)$`),
 	}
 )
 
-// ofSluice reports whether a volume name has the prefix that Sluice reserves in the pods that it creates.
-func ofSluice(name string) bool { return strings.HasPrefix(name, "sluice-") }
+// hasSluicePrefix reports whether a volume name has the prefix that Sluice reserves in the pods that it creates.
+func hasSluicePrefix(name string) bool { return strings.HasPrefix(name, "sluice-") }
 
-// reservedNames has the reserved volume names by kind.
-var reservedNames = map[string]reserved{
+// reservedNamesByKind has the reserved volume names by kind.
+var reservedNamesByKind = map[string]reservedNames{
 	apiv1.KindKafka:             reservedKafka,
 	apiv1.KindKafkaNodePool:     reservedKafka,
 	apiv1.KindKafkaConnect:      reservedConnect,
 	apiv1.KindKafkaMirrorMaker2: reservedMirrorMaker2,
 }
 
-// has reports whether the operator may add a volume with this name.
-func (r reserved) has(name string) bool {
+// contains reports whether the operator may add a volume with this name.
+func (r reservedNames) contains(name string) bool {
 	return r.always.MatchString(name) || r.sometimes.MatchString(name)
 }
 
-// secretVolumes returns the names of the volumes that Strimzi before 1.2 creates for the Secrets of a connection. Each volume is
-// named after its Secret, and in a MirrorMaker 2 has the cluster's alias as a prefix (createTrustedCertificatesVolumes and
-// configureClientAuthenticationVolumes in Strimzi's cluster operator).
-func secretVolumes(spec apiv1.ConnectSpec) map[string]bool {
+// secretVolumeNames returns the names of the volumes that Strimzi before 1.2 creates for the TLS and authentication Secrets of
+// a KafkaConnect or KafkaMirrorMaker2. Each volume is named after its Secret. MirrorMaker 2 adds the alias of the source or
+// target cluster as a prefix (createTrustedCertificatesVolumes and configureClientAuthenticationVolumes in Strimzi's cluster
+// operator).
+func secretVolumeNames(spec apiv1.ConnectSpec) map[string]bool {
 	names := map[string]bool{}
-	addSecrets(names, "", decoded(spec.TLS))
-	addSecrets(names, "", decoded(spec.Authentication))
-	addCluster(names, decoded(spec.Target))
-	mirrors, _ := decoded(spec.Mirrors).([]any)
+	addSecrets(names, "", decodeJSON(spec.TLS))
+	addSecrets(names, "", decodeJSON(spec.Authentication))
+	addMirrorClusterSecrets(names, decodeJSON(spec.Target))
+	mirrors, _ := decodeJSON(spec.Mirrors).([]any)
 	for _, m := range mirrors {
 		if mirror, ok := m.(map[string]any); ok {
-			addCluster(names, mirror["source"])
+			addMirrorClusterSecrets(names, mirror["source"])
 		}
 	}
 	return names
 }
 
-// decoded decodes a JSON field. It returns nil if the field is absent or invalid.
-func decoded(j *apiextensionsv1.JSON) any {
+// decodeJSON decodes a JSON field. It returns nil if the field is absent or invalid.
+func decodeJSON(j *apiextensionsv1.JSON) any {
 	if j == nil {
 		return nil
 	}
@@ -110,7 +110,7 @@ func decoded(j *apiextensionsv1.JSON) any {
 	return v
 }
 
-func addCluster(names map[string]bool, v any) {
+func addMirrorClusterSecrets(names map[string]bool, v any) {
 	cluster, ok := v.(map[string]any)
 	if !ok {
 		return
@@ -121,8 +121,8 @@ func addCluster(names map[string]bool, v any) {
 	}
 }
 
-// addSecrets adds the prefix plus every secretName at any depth of v. It skips results that are too long for a volume name,
-// because the user's prefix can be arbitrarily long and would be repeated for each Secret.
+// addSecrets finds every secretName at any depth of the decoded JSON v, and adds prefix+secretName to names. It skips results
+// that are too long for a volume name. That bounds the memory, because the prefix comes from the user and can be very long.
 func addSecrets(names map[string]bool, prefix string, v any) {
 	switch v := v.(type) {
 	case []any:
@@ -142,12 +142,12 @@ func addSecrets(names map[string]bool, prefix string, v any) {
 	}
 }
 
-// sometimes reports whether the operator adds a volume with this name only with some settings or in some versions.
-func (p pods) sometimes(name string) bool {
-	return p.secrets[name] || reservedNames[p.kind].sometimes.MatchString(name)
+// isSometimesReserved reports whether the operator adds a volume with this name only with some settings or in some versions.
+func (p podTemplate) isSometimesReserved(name string) bool {
+	return p.secretVolumes[name] || reservedNamesByKind[p.kind].sometimes.MatchString(name)
 }
 
-// mayHave reports whether the operator may add a volume with this name to the pods, either always or only in some cases.
-func (p pods) mayHave(name string) bool {
-	return p.secrets[name] || reservedNames[p.kind].has(name) || p.bySluice && ofSluice(name)
+// operatorMayAdd reports whether the operator may add a volume with this name to the pods, either always or only in some cases.
+func (p podTemplate) operatorMayAdd(name string) bool {
+	return p.secretVolumes[name] || reservedNamesByKind[p.kind].contains(name) || p.runBySluice && hasSluicePrefix(name)
 }

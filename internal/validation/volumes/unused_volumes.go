@@ -9,65 +9,70 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var templatedVolumeUnmounted = rule.Rule[pods]{
+// A templated volume is a volume whose source may contain the placeholders {nodeId} and {nodePodName}, so that each node gets
+// its own Secret, ConfigMap or PVC. The rules in this file warn about templated volumes that no container mounts, or that a
+// pool's pods do not get. The rules named join-... check a Kafka together with its node pools, and mark their findings as
+// Joining.
+
+var templatedVolumeUnmounted = rule.Rule[podTemplate]{
 	Name:    "templated-volume-unmounted",
 	Summary: "No container mounts the templated volume.",
 	Check:   checkTemplatedVolumeUnmounted,
 }
 
-func checkTemplatedVolumeUnmounted(p pods) []rule.Finding {
+func checkTemplatedVolumeUnmounted(p podTemplate) []rule.Finding {
 	mounted := map[string]bool{}
 	for _, c := range p.containers {
-		addMounts(mounted, c.mounts)
+		addMountedNames(mounted, c.mounts)
 	}
 	var found []rule.Finding
-	for i, v := range p.list {
-		if v.Name == "" || mounted[v.Name] || p.elsewhere[v.Name] {
+	for i, v := range p.templated {
+		if v.Name == "" || mounted[v.Name] || p.mountedElsewhere[v.Name] {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Path: p.listPath.Index(i).Child("name"), Element: v.Name, Value: v.Name,
+			Path: p.templatedListPath.Index(i).Child("name"), Element: v.Name, Value: v.Name,
 			Message: fmt.Sprintf("no container mounts %s: add it to the volumeMounts of a container's template, or remove it", v.Name),
 		})
 	}
 	return found
 }
 
-var kafkaTemplatedVolumesUnused = rule.Rule[kafkaJoin]{
+var kafkaTemplatedVolumesUnused = rule.Rule[kafkaWithPools]{
 	Name:    "join-templated-volumes-unused",
 	Summary: "No pod gets the Kafka's templated volumes, because every node pool has its own pod template.",
 	Check:   checkKafkaTemplatedVolumesUnused,
 }
 
-func checkKafkaTemplatedVolumesUnused(j kafkaJoin) []rule.Finding {
-	if len(j.all) == 0 || len(j.list.Volumes) == 0 {
+func checkKafkaTemplatedVolumesUnused(in kafkaWithPools) []rule.Finding {
+	if len(in.pools) == 0 || len(in.templated.Volumes) == 0 {
 		return nil
 	}
-	for _, c := range j.all {
-		if c.kafkaList {
+	for _, c := range in.pools {
+		if c.inheritsTemplatedVolumes {
 			return nil
 		}
 	}
 	return []rule.Finding{{
-		Joining: true, Path: j.listPath(), Value: "unused",
+		Joining: true, Path: in.templatedListPath(), Value: "unused",
 		Message: "no node gets these volumes, because every node pool has its own pod template, which replaces the Kafka's: " +
 			"move them to the node pools",
 	}}
 }
 
-var poolTemplatedVolumesDropped = rule.Rule[poolJoin]{
+var poolTemplatedVolumesDropped = rule.Rule[poolWithKafka]{
 	Name:    "join-templated-volumes-dropped",
 	Summary: "The pool's pod template replaces the Kafka's, so the Kafka's templated volumes are missing from the pool's pods.",
 	Check:   checkPoolTemplatedVolumesDropped,
 }
 
-func checkPoolTemplatedVolumesDropped(j poolJoin) []rule.Finding {
-	if j.kafka == nil || j.kafkaList || j.unreadable || j.err != nil {
+func checkPoolTemplatedVolumesDropped(in poolWithKafka) []rule.Finding {
+	if in.kafka == nil || in.inheritsTemplatedVolumes || in.volumesUnknown || in.parseErr != nil {
 		return nil
 	}
 	var dropped []string
-	for _, v := range j.list.Volumes {
-		if !j.names[v.Name] {
+	for _, v := range in.templated.Volumes {
+		if !in.volumeNames[v.Name] {
 			dropped = append(dropped, v.Name)
 		}
 	}
@@ -77,6 +82,6 @@ func checkPoolTemplatedVolumesDropped(j poolJoin) []rule.Finding {
 	return []rule.Finding{{
 		Joining: true, Path: field.NewPath("spec", "template", "pod"), Value: words.List(dropped, words.Few),
 		Message: fmt.Sprintf("the pool's own list replaces the list of Kafka %s, so its nodes do not get %s: add what they need here",
-			j.kafka.Name, words.List(dropped, words.Few)),
+			in.kafka.Name, words.List(dropped, words.Few)),
 	}}
 }

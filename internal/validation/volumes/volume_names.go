@@ -9,18 +9,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// eachName calls do for every volume: first for those in template.pod.volumes, and then for the templated volumes.
-func (p pods) eachName(do func(at place, name string, templated bool)) {
-	base := p.base.Child("pod", "volumes")
-	for i := range p.volumes() {
-		do(place{list: base, index: i, field: "name"}, p.pod.Volumes[i].Name, false)
+// eachVolumeName calls do for every volume: first for those in template.pod.volumes, and then for the templated volumes, whose
+// sources have placeholders such as {nodeId}.
+func (p podTemplate) eachVolumeName(do func(at fieldLocation, name string, templated bool)) {
+	base := p.templatePath.Child("pod", "volumes")
+	for i := range p.plainVolumes() {
+		do(fieldLocation{listPath: base, index: i, field: "name"}, p.pod.Volumes[i].Name, false)
 	}
-	for i := range p.list {
-		do(place{list: p.listPath, index: i, field: "name"}, p.list[i].Name, true)
+	for i := range p.templated {
+		do(fieldLocation{listPath: p.templatedListPath, index: i, field: "name"}, p.templated[i].Name, true)
 	}
 }
 
-var volumeNameIllegal = rule.Rule[pods]{
+var volumeNameIllegal = rule.Rule[podTemplate]{
 	Name:         "volume-name-illegal",
 	Summary:      "A volume's name must have 1 to 63 lowercase letters, digits and `-`. Strimzi requires at least 2 characters.",
 	Reads:        rule.ReadsValue,
@@ -31,17 +32,17 @@ var volumeNameIllegal = rule.Rule[pods]{
 // checkVolumeNameIllegal refuses a volume name that is not a DNS label, which Kubernetes requires (ValidateVolumes in its
 // pkg/apis/core/validation). Unless Sluice runs the pods, it also warns about a name of one character, because Strimzi requires
 // at least two.
-func checkVolumeNameIllegal(p pods) []rule.Finding {
+func checkVolumeNameIllegal(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	p.eachName(func(at place, name string, templated bool) {
+	p.eachVolumeName(func(at fieldLocation, name string, templated bool) {
 		f := rule.Finding{Severity: rule.Refuse, Element: name, Value: name}
 		switch {
-		case isLabel(name) && (len(name) > 1 || p.bySluice):
+		case isDNSLabel(name) && (len(name) > 1 || p.runBySluice):
 			return
 		case templated && strings.ContainsAny(name, "{}"):
 			f.Message = "placeholders are not replaced in a volume's name, which is the same on every node: use a plain name; " +
 				"the names of its Secret, ConfigMap or claim may differ"
-		case !isLabel(name):
+		case !isDNSLabel(name):
 			f.Message = "must be 1 to 63 lowercase letters, digits and '-', and begin and end with a letter or digit, " +
 				"or Kubernetes would reject the pods"
 		default:
@@ -54,7 +55,7 @@ func checkVolumeNameIllegal(p pods) []rule.Finding {
 	return found
 }
 
-var volumeNameDuplicate = rule.Rule[pods]{
+var volumeNameDuplicate = rule.Rule[podTemplate]{
 	Name:         "volume-name-duplicate",
 	Summary:      "Two volumes of a pod have the same name.",
 	Reads:        rule.ReadsValue,
@@ -62,10 +63,10 @@ var volumeNameDuplicate = rule.Rule[pods]{
 	Check:        checkVolumeNameDuplicate,
 }
 
-func checkVolumeNameDuplicate(p pods) []rule.Finding {
+func checkVolumeNameDuplicate(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	seen := make(map[string]place, len(p.volumes())+len(p.list))
-	p.eachName(func(at place, name string, _ bool) {
+	seen := make(map[string]fieldLocation, len(p.plainVolumes())+len(p.templated))
+	p.eachVolumeName(func(at fieldLocation, name string, _ bool) {
 		first, dup := seen[name]
 		switch {
 		case name == "":
@@ -82,20 +83,20 @@ func checkVolumeNameDuplicate(p pods) []rule.Finding {
 	return found
 }
 
-// isLabel reports whether a name is a DNS label. It is equivalent to utilvalidation.IsDNS1123Label, whose regular expression
+// isDNSLabel reports whether a name is a DNS label. It is equivalent to utilvalidation.IsDNS1123Label, whose regular expression
 // takes ten times as long.
-func isLabel(name string) bool {
-	return len(name) <= utilvalidation.DNS1123LabelMaxLength && isLabelForm(name)
+func isDNSLabel(name string) bool {
+	return len(name) <= utilvalidation.DNS1123LabelMaxLength && hasDNSLabelSyntax(name)
 }
 
-// isSubdomain is a faster equivalent of utilvalidation.IsDNS1123Subdomain.
-func isSubdomain(name string) bool {
+// isDNSSubdomain is a faster equivalent of utilvalidation.IsDNS1123Subdomain.
+func isDNSSubdomain(name string) bool {
 	if len(name) > utilvalidation.DNS1123SubdomainMaxLength {
 		return false
 	}
 	for {
 		label, rest, more := strings.Cut(name, ".")
-		if !isLabelForm(label) {
+		if !hasDNSLabelSyntax(label) {
 			return false
 		}
 		if !more {
@@ -105,7 +106,7 @@ func isSubdomain(name string) bool {
 	}
 }
 
-func isLabelForm(s string) bool {
+func hasDNSLabelSyntax(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && (c != '-' || i == 0 || i == len(s)-1) {
 			return false

@@ -15,10 +15,10 @@ func FuzzNamesAreValidAsInKubernetes(f *testing.F) {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		if got, want := isLabel(name), len(utilvalidation.IsDNS1123Label(name)) == 0; got != want {
+		if got, want := isDNSLabel(name), len(utilvalidation.IsDNS1123Label(name)) == 0; got != want {
 			t.Errorf("isLabel(%q) = %t, want %t", name, got, want)
 		}
-		if got, want := isSubdomain(name), len(utilvalidation.IsDNS1123Subdomain(name)) == 0; got != want {
+		if got, want := isDNSSubdomain(name), len(utilvalidation.IsDNS1123Subdomain(name)) == 0; got != want {
 			t.Errorf("isSubdomain(%q) = %t, want %t", name, got, want)
 		}
 	})

@@ -15,35 +15,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// pods is the input of templateRules: one object's pod template, and the containers that mount its volumes. It has the same form
-// for all four kinds.
-type pods struct {
-	kind string
-	base *field.Path // the path of the template with the pod and the containers
-	pod  *apiv1.PodTemplate
+// podTemplate is the input of templateRules: the volumes and container mounts that one resource defines for its pods. It has
+// the same form for a Kafka, KafkaNodePool, KafkaConnect and KafkaMirrorMaker2.
+type podTemplate struct {
+	kind         string
+	templatePath *field.Path // such as spec.kafka.template
+	pod          *apiv1.PodTemplate
 
 	containers []container
-	// elsewhere has the names of the volumes that containers in related objects mount, such as a pool's containers for a Kafka.
-	elsewhere map[string]bool
+	// mountedElsewhere has the names of the volumes that a related resource mounts. For a Kafka, these are the mounts of its
+	// pools.
+	mountedElsewhere map[string]bool
 
-	// list has the templated volumes, and listPath is where they are written: in the field templatedVolumes or, if
-	// fromAnnotation is true, in the annotation sluice.dev/pod-templated-volumes. unusedAnnotation reports that both are set,
-	// so the annotation is ignored. listErr is the error from parsing the annotation.
-	list             []apiv1.TemplatedVolume
-	listPath         *field.Path
-	fromAnnotation   bool
-	unusedAnnotation bool
-	annotation       string       // the annotation's unparsed value
-	texts            []sourceText // the names, keys and paths in list
-	listErr          error
+	// templated has the templated volumes. They come from the field templatedVolumes or, if fromAnnotation is true, from the
+	// annotation sluice.dev/pod-templated-volumes. templatedListPath is the path of that field or annotation.
+	templated         []apiv1.TemplatedVolume
+	templatedListPath *field.Path
+	fromAnnotation    bool
+	annotationIgnored bool         // both the field and the annotation are set, and the field wins
+	rawAnnotation     string       // the annotation's unparsed value
+	sourceTexts       []sourceText // the names, keys and paths in the templated volumes
+	parseErr          error        // the error from parsing the annotation
 
-	secrets   map[string]bool // volumes that the operator may create for the object's Secrets
-	misplaced []*field.Path   // templatedVolumes in pod templates that do not support them, such as Cruise Control's
-	final     bool            // no other object can add the volumes of these pods
-	bySluice  bool            // Sluice runs these pods
-	nodes     []templating.Node
-	count     int64    // the number of nodes, if this object alone decides it
-	before    *ofKafka // the old Kafka in an update; nil for other kinds
+	secretVolumes     map[string]bool   // volumes that the operator may create for the object's Secrets
+	misplacedPaths    []*field.Path     // templatedVolumes in pod templates that do not support them, such as Cruise Control's
+	definesAllVolumes bool              // the pods get no volumes from another resource
+	runBySluice       bool              // Sluice runs these pods
+	nodes             []templating.Node // the nodes for which placeholders are replaced and checked
+	nodeCount         int64             // the number of nodes, if this object alone decides it
+	oldKafka          *parsedKafka      // the old Kafka in an update; nil for other kinds
 }
 
 // container has the mounts that a template defines for one container.
@@ -55,7 +55,7 @@ type container struct {
 
 // templateRules validate the pod template of every kind. They first check that the list of templated volumes can be parsed,
 // then each volume, and then all volumes together.
-var templateRules = []rule.Rule[pods]{
+var templateRules = []rule.Rule[podTemplate]{
 	templatedVolumesMisplaced,
 	templatedVolumesUnreadable,
 	templatedVolumesAnnotationUnused,
@@ -67,7 +67,7 @@ var templateRules = []rule.Rule[pods]{
 	volumePlaceholderLiteral,
 	templatedVolumeExpansion,
 	templatedVolumeItemsCollide,
-	templatedVolumeClaimShared,
+	templatedVolumePVCShared,
 	templatedVolumeUnmounted,
 	mountPlaceholder,
 	mountPath,
@@ -82,13 +82,15 @@ var examples embed.FS
 // CheckKafka returns the findings for the volumes of a Kafka, alone and together with
 // its pools; old is nil on creation.
 func CheckKafka(kafka, old *apiv1.Kafka, related rule.Related) []rule.Finding {
-	return append(rule.Run(templateRules, podsOfKafka(kafka, old, related)), rule.Run(kafkaRules, joinOfKafka(kafka, related))...)
+	return append(rule.Run(templateRules, templateOfKafka(kafka, old, related)),
+		rule.Run(kafkaRules, newKafkaWithPools(kafka, related))...)
 }
 
 // CheckPool returns the findings for the volumes of a node pool, alone and together
 // with its Kafka.
 func CheckPool(pool *apiv1.KafkaNodePool, related rule.Related) []rule.Finding {
-	return append(rule.Run(templateRules, podsOfPool(pool, related)), rule.Run(poolRules, joinOfPool(pool, related))...)
+	return append(rule.Run(templateRules, templateOfPool(pool, related)),
+		rule.Run(poolRules, newPoolWithKafka(pool, related))...)
 }
 
 // Rules describes the rules of this package.
@@ -100,21 +102,21 @@ func Rules() []rule.Description {
 	)
 }
 
-// withList returns p with the object's templated volumes, which it reads from the pod template's field templatedVolumes, or
-// else from the annotation sluice.dev/pod-templated-volumes.
-func (p pods) withList(annotations map[string]string) pods {
-	var given []apiv1.TemplatedVolume
+// withTemplatedVolumes returns p with the object's templated volumes, which it reads from the pod template's field
+// templatedVolumes, or else from the annotation sluice.dev/pod-templated-volumes.
+func (p podTemplate) withTemplatedVolumes(annotations map[string]string) podTemplate {
+	var volumesInField []apiv1.TemplatedVolume
 	if p.pod != nil {
-		given = p.pod.TemplatedVolumes
+		volumesInField = p.pod.TemplatedVolumes
 	}
-	text, there := annotations[apiv1.AnnotationPodTemplatedVolumes]
-	p.list, p.fromAnnotation, p.listErr = templating.List(given, text)
-	p.listPath = p.base.Child("pod", "templatedVolumes")
+	text, hasAnnotation := annotations[apiv1.AnnotationPodTemplatedVolumes]
+	p.templated, p.fromAnnotation, p.parseErr = templating.List(volumesInField, text)
+	p.templatedListPath = p.templatePath.Child("pod", "templatedVolumes")
 	if p.fromAnnotation {
-		p.listPath = annotationPath()
+		p.templatedListPath = annotationPath()
 	}
-	p.annotation, p.unusedAnnotation = text, there && len(given) > 0
-	p.texts = textsOf(p.list, p.listPath)
+	p.rawAnnotation, p.annotationIgnored = text, hasAnnotation && len(volumesInField) > 0
+	p.sourceTexts = sourceTextsOf(p.templated, p.templatedListPath)
 	return p
 }
 
@@ -122,102 +124,106 @@ func annotationPath() *field.Path {
 	return rule.AnnotationPath(apiv1.AnnotationPodTemplatedVolumes)
 }
 
-func (p pods) volumes() []apiv1.AdditionalVolume {
+func (p podTemplate) plainVolumes() []apiv1.AdditionalVolume {
 	if p.pod == nil {
 		return nil
 	}
 	return p.pod.Volumes
 }
 
-// names returns the names of the volumes that the object itself has.
-func (p pods) names() map[string]bool {
-	names := make(map[string]bool, len(p.volumes())+len(p.list))
-	for i := range p.volumes() {
+// volumeNames returns the names of the volumes that the object itself has.
+func (p podTemplate) volumeNames() map[string]bool {
+	names := make(map[string]bool, len(p.plainVolumes())+len(p.templated))
+	for i := range p.plainVolumes() {
 		names[p.pod.Volumes[i].Name] = true
 	}
-	for i := range p.list {
-		names[p.list[i].Name] = true
+	for i := range p.templated {
+		names[p.templated[i].Name] = true
 	}
 	return names
 }
 
-func podsOfKafka(kafka, old *apiv1.Kafka, related rule.Related) pods {
-	p := pods{
-		kind: apiv1.KindKafka, base: field.NewPath("spec", "kafka", "template"),
-		bySluice:  kafka.HandedOver(),
-		nodes:     sampleNodeOfKafka(kafka),
-		misplaced: misplacedInKafka(kafka),
-		elsewhere: map[string]bool{},
+func templateOfKafka(kafka, old *apiv1.Kafka, related rule.Related) podTemplate {
+	p := podTemplate{
+		kind: apiv1.KindKafka, templatePath: field.NewPath("spec", "kafka", "template"),
+		runBySluice:      kafka.HandedOver(),
+		nodes:            sampleNodeOfKafka(kafka),
+		misplacedPaths:   misplacedPathsInKafka(kafka),
+		mountedElsewhere: map[string]bool{},
 	}
-	p = p.withKafkaTemplate(kafka.Spec.Kafka.Template).withList(kafka.Annotations)
+	p = p.withKafkaTemplate(kafka.Spec.Kafka.Template).withTemplatedVolumes(kafka.Annotations)
 	for i := range related.Pools {
-		for _, c := range kafkaContainers(p.base, related.Pools[i].Spec.Template) {
-			addMounts(p.elsewhere, c.mounts)
+		for _, c := range kafkaContainers(p.templatePath, related.Pools[i].Spec.Template) {
+			addMountedNames(p.mountedElsewhere, c.mounts)
 		}
 	}
 	if old != nil {
-		before := readKafka(old)
-		p.before = &before
+		oldKafka := parseKafka(old)
+		p.oldKafka = &oldKafka
 	}
 	return p
 }
 
-// sampleNodeOfKafka returns a sample node for a Kafka whose pools are unknown. Its pod name is the shortest that any pool can produce.
+// sampleNodeOfKafka returns a sample node for a Kafka whose pools are unknown. Its pod name is the shortest that any pool can
+// produce.
 func sampleNodeOfKafka(kafka *apiv1.Kafka) []templating.Node {
 	return []templating.Node{{ID: 0, PodName: kafka.Name + "-a-0"}}
 }
 
-func misplacedInKafka(kafka *apiv1.Kafka) []*field.Path {
+// misplacedPathsInKafka returns the paths of the templatedVolumes fields in components that do not support them.
+func misplacedPathsInKafka(kafka *apiv1.Kafka) []*field.Path {
 	var paths []*field.Path
-	other := func(component string, t *apiv1.OtherTemplate) {
+	addComponent := func(component string, t *apiv1.OtherTemplate) {
 		if t != nil {
-			paths = append(paths, misplaced(field.NewPath("spec", component, "template", "pod"), t.Pod)...)
+			paths = append(paths, misplacedPathsInPod(field.NewPath("spec", component, "template", "pod"), t.Pod)...)
 		}
 	}
 	if c := kafka.Spec.EntityOperator; c != nil {
-		other("entityOperator", c.Template)
+		addComponent("entityOperator", c.Template)
 	}
 	if c := kafka.Spec.CruiseControl; c != nil {
-		other("cruiseControl", c.Template)
+		addComponent("cruiseControl", c.Template)
 	}
 	if c := kafka.Spec.KafkaExporter; c != nil {
-		other("kafkaExporter", c.Template)
+		addComponent("kafkaExporter", c.Template)
 	}
 	return paths
 }
 
-func misplaced(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
+func misplacedPathsInPod(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
 	if t == nil || t.TemplatedVolumes == nil {
 		return nil
 	}
 	return []*field.Path{path.Child("templatedVolumes")}
 }
 
-func podsOfPool(pool *apiv1.KafkaNodePool, related rule.Related) pods {
-	p := pods{
-		kind: apiv1.KindKafkaNodePool, base: field.NewPath("spec", "template"),
-		bySluice:  related.Kafka.HandedOver(),
-		nodes:     poolNodes(pool, related),
-		count:     poolCount(pool),
-		elsewhere: map[string]bool{},
+func templateOfPool(pool *apiv1.KafkaNodePool, related rule.Related) podTemplate {
+	p := podTemplate{
+		kind: apiv1.KindKafkaNodePool, templatePath: field.NewPath("spec", "template"),
+		runBySluice:      related.Kafka.HandedOver(),
+		nodes:            poolNodes(pool, related),
+		nodeCount:        poolNodeCount(pool),
+		mountedElsewhere: map[string]bool{},
 	}
-	p = p.withKafkaTemplate(pool.Spec.Template).withList(pool.Annotations)
-	p.final = p.pod != nil
+	p = p.withKafkaTemplate(pool.Spec.Template).withTemplatedVolumes(pool.Annotations)
+	p.definesAllVolumes = p.pod != nil
 	if related.Kafka != nil {
-		own := map[string]bool{}
+		// A pool inherits each container template that it does not define itself, so the Kafka's mounts in those containers
+		// apply.
+		ownContainers := map[string]bool{}
 		for _, c := range p.containers {
-			own[c.name] = true
+			ownContainers[c.name] = true
 		}
-		for _, c := range kafkaContainers(p.base, related.Kafka.Spec.Kafka.Template) {
-			if !own[c.name] {
-				addMounts(p.elsewhere, c.mounts)
+		for _, c := range kafkaContainers(p.templatePath, related.Kafka.Spec.Kafka.Template) {
+			if !ownContainers[c.name] {
+				addMountedNames(p.mountedElsewhere, c.mounts)
 			}
 		}
 	}
 	return p
 }
 
-func poolCount(pool *apiv1.KafkaNodePool) int64 {
+func poolNodeCount(pool *apiv1.KafkaNodePool) int64 {
 	count := int64(len(pool.Status.NodeIDs))
 	if pool.Spec.Replicas != nil {
 		count = max(count, *pool.Spec.Replicas)
@@ -225,11 +231,11 @@ func poolCount(pool *apiv1.KafkaNodePool) int64 {
 	return count
 }
 
-func (p pods) withKafkaTemplate(t *apiv1.KafkaTemplate) pods {
+func (p podTemplate) withKafkaTemplate(t *apiv1.KafkaTemplate) podTemplate {
 	if t != nil {
 		p.pod = t.Pod
 	}
-	p.containers = kafkaContainers(p.base, t)
+	p.containers = kafkaContainers(p.templatePath, t)
 	return p
 }
 
@@ -237,18 +243,19 @@ func kafkaContainers(base *field.Path, t *apiv1.KafkaTemplate) []container {
 	if t == nil {
 		return nil
 	}
-	return containers(base, named{"kafkaContainer", t.KafkaContainer}, named{"initContainer", t.InitContainer})
+	return containersOf(base,
+		namedContainerTemplate{"kafkaContainer", t.KafkaContainer}, namedContainerTemplate{"initContainer", t.InitContainer})
 }
 
-// named is a container's template with the name of its field.
-type named struct {
+// namedContainerTemplate is a container's template with the name of its field.
+type namedContainerTemplate struct {
 	field    string
 	template *apiv1.ContainerTemplate
 }
 
-func containers(base *field.Path, all ...named) []container {
+func containersOf(base *field.Path, templates ...namedContainerTemplate) []container {
 	var list []container
-	for _, n := range all {
+	for _, n := range templates {
 		if n.template != nil {
 			list = append(list, container{name: n.field, path: base.Child(n.field, "volumeMounts"), mounts: n.template.VolumeMounts})
 		}
@@ -256,7 +263,7 @@ func containers(base *field.Path, all ...named) []container {
 	return list
 }
 
-func addMounts(names map[string]bool, mounts []corev1.VolumeMount) {
+func addMountedNames(names map[string]bool, mounts []corev1.VolumeMount) {
 	for _, m := range mounts {
 		names[m.Name] = true
 	}

@@ -13,49 +13,52 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Decide plans which templated volumes to add to a pod. The volumes are listed in the pod's owner, such as its Kafka or
-// KafkaNodePool. A pod gets volumes only if it has a dangling mount, which is a mount whose volume does not exist. It then gets
-// every volume in the owner's list that it does not have yet. Entries that would make the pod invalid are skipped, and so are
+// Decide plans which templated volumes to add to a pod. A templated volume has placeholders, such as {nodeId}, that are
+// replaced for each node. The volumes are listed in the pod's owner, such as its Kafka or KafkaNodePool.
+//
+// A pod gets volumes only if it has a dangling mount, which is a mount whose volume does not exist. The pod then gets every
+// volume in the owner's list that it does not have yet. Entries that would make the pod invalid are skipped, and so are
 // duplicate names.
 //
-// A mount may still be dangling after that. If the owner no longer has that mount either, the mount is outdated, and is removed
-// or replaced. Otherwise the pod is not changed at all, and the API server refuses it.
+// A mount may still be dangling after that. If the mount was removed from the owner in the meantime, the plan removes or
+// replaces it. Otherwise the pod is not changed at all, and the API server refuses it.
 func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	if len(Dangling(pod)) == 0 {
 		return Plan{Reason: "every mount names a volume"}, nil
 	}
 	var plan Plan
-	applied, err := owners.Applied(id)
+	ownerList, err := owners.Applied(id)
 	switch {
 	case errors.Is(err, ErrNoOwner):
 		plan.warn(field.NewPath("metadata", "labels"), err.Error())
 	case err != nil:
-		plan.warn(field.NewPath(applied.Path), ofOwner(err.Error(), applied))
+		plan.warn(field.NewPath(ownerList.Path), appendOwnerName(err.Error(), ownerList))
 	}
-	desired := plan.expand(pod, id.Node, applied)
-	carried := plan.complete(pod, desired, applied)
+	desired := plan.expandValidVolumes(pod, id.Node, ownerList)
+	resultingVolumes := plan.addMissingVolumes(pod, desired, ownerList)
 
-	volumes := names(pod.Spec.Volumes).Union(names(plan.Add))
+	volumeNames := volumeNamesOf(pod.Spec.Volumes).Union(volumeNamesOf(plan.Add))
 	if err == nil {
-		plan.Outdated = outdatedMounts(pod, volumes, id, owners)
+		plan.Outdated = outdatedMounts(pod, volumeNames, id, owners)
 	}
-	if left := dangling(pod, volumes); len(left) > len(plan.Outdated) {
-		plan.warn(field.NewPath("spec", "volumes"), "nothing was added, because the volumes of these mounts would still not exist: "+words.List(left, 3))
+	if stillDangling := mountsWithoutVolume(pod, volumeNames); len(stillDangling) > len(plan.Outdated) {
+		plan.warn(field.NewPath("spec", "volumes"),
+			"nothing was added, because the volumes of these mounts would still not exist: "+words.List(stillDangling, 3))
 		return Plan{
-			Dangling: left,
+			Dangling: stillDangling,
 			Warnings: plan.Warnings,
 			Reason:   "a mount names neither a volume of the pod nor a templated one",
 		}, nil
 	}
-	h, err := Hash(carried)
+	hash, err := Hash(resultingVolumes)
 	if err != nil {
 		return Plan{}, err
 	}
-	if pod.Annotations[apiv1.AnnotationTemplatedVolumesHash] != h {
-		plan.Hash = h
+	if pod.Annotations[apiv1.AnnotationTemplatedVolumesHash] != hash {
+		plan.Hash = hash
 	}
 	plan.Reason = fmt.Sprintf("adding %d of %d templated volumes of %s %s",
-		len(plan.Add), len(applied.Volumes), applied.Kind, applied.Name)
+		len(plan.Add), len(ownerList.Volumes), ownerList.Kind, ownerList.Name)
 	return plan, nil
 }
 
@@ -65,7 +68,8 @@ type Plan struct {
 	Add []corev1.Volume
 	// Outdated are the mounts to remove or replace, in the pod's order.
 	Outdated []OutdatedMount
-	// Hash is the new value of AnnotationTemplatedVolumesHash; "" if it does not change.
+	// Hash is the new value of the pod's annotation AnnotationTemplatedVolumesHash, which is a hash of the pod's templated
+	// volumes. It is "" if the annotation does not change.
 	Hash string
 	// Dangling are the mounts whose volume would still not exist; if there are any, nothing is
 	// added.
@@ -86,39 +90,41 @@ type Warning struct {
 // Empty reports whether the pod stays as it is.
 func (p Plan) Empty() bool { return len(p.Add) == 0 && len(p.Outdated) == 0 && p.Hash == "" }
 
-// complete adds the desired volumes that the pod lacks to the plan. It returns the desired volumes that the pod will have,
-// including those that it already has.
-func (p *Plan) complete(pod *corev1.Pod, desired []corev1.Volume, applied templating.Applied) (carried []corev1.Volume) {
-	have := byName(pod.Spec.Volumes)
-	for _, w := range desired {
-		own, there := have[w.Name]
+// addMissingVolumes adds the desired volumes that the pod lacks to the plan. It returns the desired volumes that the pod will
+// have, including those that it already has.
+func (p *Plan) addMissingVolumes(
+	pod *corev1.Pod, desired []corev1.Volume, ownerList templating.Applied,
+) (resultingVolumes []corev1.Volume) {
+	podVolumes := volumesByName(pod.Spec.Volumes)
+	for _, volume := range desired {
+		existing, exists := podVolumes[volume.Name]
 		switch {
-		case !there:
-			p.Add = append(p.Add, w)
-			carried = append(carried, w)
-		case sameVolume(*own, w):
-			carried = append(carried, w)
+		case !exists:
+			p.Add = append(p.Add, volume)
+			resultingVolumes = append(resultingVolumes, volume)
+		case isSameVolume(*existing, volume):
+			resultingVolumes = append(resultingVolumes, volume)
 		default:
-			p.warn(field.NewPath("spec", "volumes").Key(w.Name),
-				ofOwner("the pod already has another volume of this name, which is kept", applied))
+			p.warn(field.NewPath("spec", "volumes").Key(volume.Name),
+				appendOwnerName("the pod already has another volume of this name, which is kept", ownerList))
 		}
 	}
-	return carried
+	return resultingVolumes
 }
 
-// expand expands the templated volumes for a node. It returns the valid volumes, and adds a warning for each invalid or
-// duplicate entry.
-func (p *Plan) expand(pod *corev1.Pod, node templating.Node, applied templating.Applied) (desired []corev1.Volume) {
-	claims := ephemeralClaims(pod)
+// expandValidVolumes replaces the placeholders in the owner's templated volumes for one node. It returns the valid volumes, and
+// adds a warning to the plan for each invalid or duplicate entry.
+func (p *Plan) expandValidVolumes(pod *corev1.Pod, node templating.Node, ownerList templating.Applied) (desired []corev1.Volume) {
+	ephemeralPVCs := ephemeralPVCNames(pod)
 	seen := sets.New[string]()
-	for i, entry := range applied.Volumes {
+	for i, entry := range ownerList.Volumes {
 		volume := templating.Expand(entry, node)
-		msg := fault(entry, volume, claims)
+		msg := explainInvalidVolume(entry, volume, ephemeralPVCs)
 		if msg == "" && seen.Has(volume.Name) {
 			msg = fmt.Sprintf("%q is a duplicate: the first one is used", volume.Name)
 		}
 		if msg != "" {
-			p.warn(field.NewPath(applied.Path).Index(i), ofOwner("left out of the pod: "+msg, applied))
+			p.warn(field.NewPath(ownerList.Path).Index(i), appendOwnerName("left out of the pod: "+msg, ownerList))
 			continue
 		}
 		seen.Insert(volume.Name)
@@ -131,6 +137,6 @@ func (p *Plan) warn(path *field.Path, message string) {
 	p.Warnings = append(p.Warnings, Warning{Path: path, Message: message})
 }
 
-func ofOwner(message string, applied templating.Applied) string {
-	return fmt.Sprintf("%s (%s %s)", message, applied.Kind, applied.Name)
+func appendOwnerName(message string, ownerList templating.Applied) string {
+	return fmt.Sprintf("%s (%s %s)", message, ownerList.Kind, ownerList.Name)
 }

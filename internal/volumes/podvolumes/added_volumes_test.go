@@ -60,7 +60,7 @@ func TestPodGetsOnlyTheValidTemplatedVolumesThatItLacks(t *testing.T) {
 			wantAdd: []corev1.Volume{secretVolume("creds", "creds-7"), secretVolume("extra", "c-brokers-7")},
 		},
 		"a volume that the creator made equal counts as carried, once defaulted": {
-			pod:      brokerPod([]string{"creds", "extra"}, defaulted(secretVolume("creds", "creds-7"))),
+			pod:      brokerPod([]string{"creds", "extra"}, withAPIDefaults(secretVolume("creds", "creds-7"))),
 			owners:   owners(creds, extra),
 			wantAdd:  []corev1.Volume{secretVolume("extra", "c-brokers-7")},
 			wantHash: bothHash,
@@ -190,7 +190,7 @@ func checkWarnings(t *testing.T, findings []Warning, want []string) {
 }
 
 // The API server applies defaults to the added volumes before it calls the webhook again.
-func TestSecondWebhookCallChangesNothing(t *testing.T) {
+func TestPodThatAlreadyGotItsTemplatedVolumesIsNotChangedAgain(t *testing.T) {
 	list := owners(
 		templatedSecret("creds", "creds-{nodeId}"),
 		apiv1.TemplatedVolume{Name: "conf", ConfigMap: &corev1.ConfigMapVolumeSource{
@@ -205,7 +205,7 @@ func TestSecondWebhookCallChangesNothing(t *testing.T) {
 	}
 	annotated(pod, first.Hash)
 	for _, v := range first.Add {
-		pod.Spec.Volumes = append(pod.Spec.Volumes, defaulted(v))
+		pod.Spec.Volumes = append(pod.Spec.Volumes, withAPIDefaults(v))
 	}
 	second, err := Decide(pod, broker7, list)
 	if err != nil || !second.Empty() || len(second.Warnings) > 0 || len(second.Dangling) > 0 {
@@ -220,7 +220,7 @@ func TestSecondWebhookCallChangesNothing(t *testing.T) {
 	}
 }
 
-func TestWarningNamesOnlyAFewOfManyDanglingMounts(t *testing.T) {
+func TestWarningAboutManyMountsWithoutAVolumeListsOnlyThree(t *testing.T) {
 	var mounts []string
 	for i := range 60 {
 		mounts = append(mounts, fmt.Sprintf("v%d", i))
@@ -237,7 +237,7 @@ func TestHashDependsOnlyOnTheContentOfTheVolumes(t *testing.T) {
 	if mustHash(t, a, b) != mustHash(t, b, a) {
 		t.Error("the order changes the hash")
 	}
-	if mustHash(t, a) != mustHash(t, defaulted(a)) {
+	if mustHash(t, a) != mustHash(t, withAPIDefaults(a)) {
 		t.Error("defaulting changes the hash")
 	}
 	if mustHash(t, a) == mustHash(t, secretVolume("a", "2")) {

@@ -21,31 +21,30 @@ type Difference struct {
 	Desired corev1.Volume
 }
 
-// Differences lists the desired volumes that the pod lacks, or has with other settings, in
-// their order.
+// Differences lists the desired volumes that the pod lacks or has with other settings, in the order of desired.
 func Differences(pod *corev1.Pod, desired []corev1.Volume) []Difference {
-	have := byName(pod.Spec.Volumes)
+	podVolumes := volumesByName(pod.Spec.Volumes)
 	var out []Difference
-	for _, w := range desired {
-		own := have[w.Name]
-		if own == nil || !sameVolume(*own, w) {
-			out = append(out, Difference{Actual: own, Desired: w})
+	for _, volume := range desired {
+		existing := podVolumes[volume.Name]
+		if existing == nil || !isSameVolume(*existing, volume) {
+			out = append(out, Difference{Actual: existing, Desired: volume})
 		}
 	}
 	return out
 }
 
-// Overridden lists the volumes of a pod that are used instead of a templated volume of the same name. A pod's own volume always
-// takes precedence. Overridden fails if a resource that may list the pod's templated volumes is missing, or if the list cannot
-// be parsed.
+// Overridden lists the templated volumes that a pod does not get, because it already has a different volume of the same name.
+// owners are the resources that list the pod's templated volumes, such as its Kafka and KafkaNodePool. Overridden fails if one
+// of them is missing, or if the list cannot be parsed.
 func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, error) {
-	applied, err := owners.Applied(id)
+	ownerList, err := owners.Applied(id)
 	if err != nil {
 		return nil, err
 	}
-	var unused Plan
+	var scratchPlan Plan // collects warnings, which are discarded
 	var out []Difference
-	for _, d := range Differences(pod, unused.expand(pod, id.Node, applied)) {
+	for _, d := range Differences(pod, scratchPlan.expandValidVolumes(pod, id.Node, ownerList)) {
 		if d.Actual != nil {
 			out = append(out, d)
 		}
@@ -53,7 +52,7 @@ func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, erro
 	return out, nil
 }
 
-func byName(volumes []corev1.Volume) map[string]*corev1.Volume {
+func volumesByName(volumes []corev1.Volume) map[string]*corev1.Volume {
 	out := make(map[string]*corev1.Volume, len(volumes))
 	for i := range volumes {
 		out[volumes[i].Name] = &volumes[i]
@@ -61,15 +60,15 @@ func byName(volumes []corev1.Volume) map[string]*corev1.Volume {
 	return out
 }
 
-// sameVolume reports whether two volumes are the same once the API server has filled
+// isSameVolume reports whether two volumes are the same once the API server has filled
 // in its defaults: an absent defaultMode equals 0644.
-func sameVolume(a, b corev1.Volume) bool {
-	return equality.Semantic.DeepEqual(defaulted(a), defaulted(b))
+func isSameVolume(a, b corev1.Volume) bool {
+	return equality.Semantic.DeepEqual(withAPIDefaults(a), withAPIDefaults(b))
 }
 
-// defaulted returns a copy of v with the API server's defaults for Secret and ConfigMap volumes
+// withAPIDefaults returns a copy of v with the API server's defaults for Secret and ConfigMap volumes
 // (SetDefaults_SecretVolumeSource and SetDefaults_ConfigMapVolumeSource in Kubernetes' pkg/apis/core/v1/defaults.go).
-func defaulted(v corev1.Volume) corev1.Volume {
+func withAPIDefaults(v corev1.Volume) corev1.Volume {
 	out := *v.DeepCopy()
 	if s := out.Secret; s != nil && s.DefaultMode == nil {
 		s.DefaultMode = ptr.To(corev1.SecretVolumeSourceDefaultMode)
@@ -80,12 +79,12 @@ func defaulted(v corev1.Volume) corev1.Volume {
 	return out
 }
 
-// Hash returns the same string for the same volumes, in any order, with or without
-// defaults.
+// Hash returns a short hash of the volumes. The hash does not depend on their order, or on whether the API server has filled in
+// its defaults.
 func Hash(volumes []corev1.Volume) (string, error) {
 	sorted := make([]corev1.Volume, 0, len(volumes))
 	for _, v := range volumes {
-		sorted = append(sorted, defaulted(v))
+		sorted = append(sorted, withAPIDefaults(v))
 	}
 	slices.SortFunc(sorted, func(a, b corev1.Volume) int { return strings.Compare(a.Name, b.Name) })
 	raw, err := json.Marshal(sorted)

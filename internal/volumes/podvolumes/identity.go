@@ -17,9 +17,9 @@ import (
 // a pod may be a copy that was made for debugging.
 var ErrNoIdentity = errors.New("not a pod of a node")
 
-// Identity is what a pod's labels and name say about it.
+// Identity says which node of which cluster a pod runs, according to its labels and name.
 type Identity struct {
-	// Component is one of the Component constants of the API.
+	// Component is apiv1.ComponentKafka, apiv1.ComponentKafkaConnect or apiv1.ComponentMirrorMaker2.
 	Component string
 	// Cluster is the name of the Kafka, KafkaConnect or KafkaMirrorMaker2.
 	Cluster string
@@ -32,25 +32,25 @@ type Identity struct {
 // Identify reads a pod's identity. The pod's name must equal its label
 // strimzi.io/pod-name and be <cluster>-<pool>-<node ID>, <cluster>-connect-<n>
 // or <cluster>-mirrormaker2-<n>, which are the names that Strimzi gives to the
-// pods of its pod sets. Any other pod gives ErrNoIdentity with the reason.
+// pods of a StrimziPodSet. Any other pod gives ErrNoIdentity with the reason.
 func Identify(pod *corev1.Pod) (Identity, error) {
 	id := Identity{
 		Component: pod.Labels[apiv1.LabelComponentType],
 		Cluster:   pod.Labels[apiv1.LabelCluster],
 	}
 	if pod.Name == "" || pod.Name != pod.Labels[apiv1.LabelPodName] {
-		return Identity{}, noIdentity("its name is %q and its label %s says %q",
+		return Identity{}, noIdentityError("its name is %q and its label %s says %q",
 			pod.Name, apiv1.LabelPodName, pod.Labels[apiv1.LabelPodName])
 	}
 	if id.Cluster == "" {
-		return Identity{}, noIdentity("its label %s is missing", apiv1.LabelCluster)
+		return Identity{}, noIdentityError("its label %s is missing", apiv1.LabelCluster)
 	}
 	var prefix string
 	switch id.Component {
 	case apiv1.ComponentKafka:
 		id.Pool = pod.Labels[apiv1.LabelPoolName]
 		if id.Pool == "" {
-			return Identity{}, noIdentity("its label %s is missing", apiv1.LabelPoolName)
+			return Identity{}, noIdentityError("its label %s is missing", apiv1.LabelPoolName)
 		}
 		prefix = id.Cluster + "-" + id.Pool + "-"
 	case apiv1.ComponentKafkaConnect:
@@ -58,23 +58,23 @@ func Identify(pod *corev1.Pod) (Identity, error) {
 	case apiv1.ComponentMirrorMaker2:
 		prefix = id.Cluster + "-mirrormaker2-"
 	default:
-		return Identity{}, noIdentity("its label %s says %q", apiv1.LabelComponentType, id.Component)
+		return Identity{}, noIdentityError("its label %s says %q", apiv1.LabelComponentType, id.Component)
 	}
-	n, ok := nodeID(pod.Name, prefix)
+	n, ok := parseNodeID(pod.Name, prefix)
 	if !ok {
-		return Identity{}, noIdentity("its name is not %s followed by a number", prefix)
+		return Identity{}, noIdentityError("its name is not %s followed by a number", prefix)
 	}
 	id.Node = templating.Node{ID: n, PodName: pod.Name}
 	return id, nil
 }
 
-func noIdentity(format string, args ...any) error {
+func noIdentityError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrNoIdentity, fmt.Sprintf(format, args...))
 }
 
-// nodeID parses the number that follows prefix in name. A node ID is a non-negative int32 in canonical form: 7 is valid, but
+// parseNodeID parses the number that follows prefix in name. A node ID is a non-negative int32 in canonical form: 7 is valid, but
 // 07 and +7 are not.
-func nodeID(name, prefix string) (int64, bool) {
+func parseNodeID(name, prefix string) (int64, bool) {
 	text, ok := strings.CutPrefix(name, prefix)
 	if !ok {
 		return 0, false

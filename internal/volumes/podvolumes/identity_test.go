@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-func TestIdentifyReadsTheNodeFromAPodsNameAndLabels(t *testing.T) {
+func TestClusterAndNodeIDAreReadFromAPodsNameAndLabels(t *testing.T) {
 	labels := func(component, cluster, pool, podName string) map[string]string {
 		return map[string]string{
 			apiv1.LabelComponentType: component, apiv1.LabelCluster: cluster,

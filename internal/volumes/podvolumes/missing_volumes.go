@@ -24,15 +24,15 @@ func (m Mount) String() string {
 // exist, in the pod's order. The API server refuses a pod with such a mount, unless admission
 // adds the volume.
 func Dangling(pod *corev1.Pod) []Mount {
-	return dangling(pod, names(pod.Spec.Volumes))
+	return mountsWithoutVolume(pod, volumeNamesOf(pod.Spec.Volumes))
 }
 
-func dangling(pod *corev1.Pod, have sets.Set[string]) []Mount {
+func mountsWithoutVolume(pod *corev1.Pod, volumeNames sets.Set[string]) []Mount {
 	var out []Mount
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
 			for j := range containers[i].VolumeMounts {
-				if v := containers[i].VolumeMounts[j].Name; !have.Has(v) {
+				if v := containers[i].VolumeMounts[j].Name; !volumeNames.Has(v) {
 					out = append(out, Mount{Container: containers[i].Name, Volume: v})
 				}
 			}
@@ -41,7 +41,7 @@ func dangling(pod *corev1.Pod, have sets.Set[string]) []Mount {
 	return out
 }
 
-func names(volumes []corev1.Volume) sets.Set[string] {
+func volumeNamesOf(volumes []corev1.Volume) sets.Set[string] {
 	out := sets.New[string]()
 	for i := range volumes {
 		out.Insert(volumes[i].Name)

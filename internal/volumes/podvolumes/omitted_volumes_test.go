@@ -79,7 +79,7 @@ func TestVolumesThatWouldMakeAPodInvalidAreDetected(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := fault(tt.entry, templating.Expand(tt.entry, broker7.Node), sets.New("c-brokers-7-scratch"))
+			got := explainInvalidVolume(tt.entry, templating.Expand(tt.entry, broker7.Node), sets.New("c-brokers-7-scratch"))
 			if (tt.want == "") != (got == "") || !strings.Contains(got, tt.want) {
 				t.Errorf("fault = %q, want %q in it", got, tt.want)
 			}
@@ -87,10 +87,10 @@ func TestVolumesThatWouldMakeAPodInvalidAreDetected(t *testing.T) {
 	}
 }
 
-func TestPVCsOfEphemeralVolumesAreReservedForThePod(t *testing.T) {
+func TestPVCNameOfAnEphemeralVolumeJoinsThePodAndVolumeNames(t *testing.T) {
 	pod := brokerPod(nil, corev1.Volume{Name: "scratch", VolumeSource: corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{}}},
 		secretVolume("creds", "s"))
-	if got := ephemeralClaims(pod); !got.Equal(sets.New("c-brokers-7-scratch")) {
+	if got := ephemeralPVCNames(pod); !got.Equal(sets.New("c-brokers-7-scratch")) {
 		t.Errorf("ephemeralClaims = %v", got)
 	}
 }

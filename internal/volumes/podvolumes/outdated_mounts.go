@@ -12,11 +12,13 @@ import (
 )
 
 // Strimzi creates pods from a StrimziPodSet, which can lag behind the pod's owners (the Kafka, KafkaNodePool, KafkaConnect or
-// KafkaMirrorMaker2). Strimzi restarts pods that are annotated for a manual restart, and finishes a rolling restart, before it
-// updates the pod set (reconcile in its KafkaReconciler). If a templated volume and its mount were removed or renamed
-// meanwhile, the new pod still has the old mount, but would get no volume for it. The API server would refuse that pod, and the
-// node would stay down until Strimzi gives up waiting for it. Such a pod gets the owners' current mount instead. Strimzi
-// restarts the pod again when it has updated the pod set.
+// KafkaMirrorMaker2). The lag occurs because Strimzi performs manual restarts, and finishes a rolling restart, before it
+// updates the StrimziPodSet (reconcile in its KafkaReconciler).
+//
+// Suppose that a user removes or renames a templated volume and its mount during that time. A new pod still has the old mount,
+// but gets no volume for it. The API server would refuse that pod, and the node would stay down until Strimzi gives up waiting
+// for it. To prevent that, Sluice removes the old mount, or replaces it with the owners' current mount. Strimzi restarts the
+// pod again when it has updated the StrimziPodSet.
 
 // OutdatedMount is a mount that was removed from the owners' templates together with its volume.
 type OutdatedMount struct {
@@ -28,32 +30,33 @@ type OutdatedMount struct {
 	Replacement *corev1.VolumeMount
 }
 
-// outdatedMounts returns the mounts of a pod that have no volume, provided that every one of them is explained by a change of
-// the owners that Strimzi has not reconciled yet. Otherwise it returns nil. volumes has the names of the pod's volumes.
-func outdatedMounts(pod *corev1.Pod, volumes sets.Set[string], id Identity, owners Owners) []OutdatedMount {
-	main, init, changed := owners.containers(id)
-	if !changed {
+// outdatedMounts returns the mounts of a pod whose volume is not in volumeNames. It returns them only if they are all outdated,
+// which means that the owners dropped them in a change that Strimzi has not reconciled yet. Otherwise it returns nil.
+func outdatedMounts(pod *corev1.Pod, volumeNames sets.Set[string], id Identity, owners Owners) []OutdatedMount {
+	mainTemplate, initTemplate, hasUnreconciledChange := owners.containerTemplates(id)
+	if !hasUnreconciledChange {
 		return nil
 	}
 	var outdated []OutdatedMount
 	for _, group := range []struct {
-		init       bool
-		containers []corev1.Container
-		current    []corev1.VolumeMount
-	}{{true, pod.Spec.InitContainers, mountsOf(init)}, {false, pod.Spec.Containers, mountsOf(main)}} {
+		init        bool
+		containers  []corev1.Container
+		ownerMounts []corev1.VolumeMount
+	}{{true, pod.Spec.InitContainers, mountsOf(initTemplate)}, {false, pod.Spec.Containers, mountsOf(mainTemplate)}} {
 		for i := range group.containers {
 			for j, m := range group.containers[i].VolumeMounts {
-				if volumes.Has(m.Name) {
+				if volumeNames.Has(m.Name) {
 					continue
 				}
 				// A mount that the owners still have is not outdated. Neither is a mount outside /mnt, which cannot come from a
 				// template, because Strimzi accepts only paths below /mnt there.
-				if !strings.HasPrefix(m.MountPath, "/mnt") || slices.ContainsFunc(group.current, func(c corev1.VolumeMount) bool { return c.Name == m.Name }) {
+				if !strings.HasPrefix(m.MountPath, "/mnt") ||
+					slices.ContainsFunc(group.ownerMounts, func(c corev1.VolumeMount) bool { return c.Name == m.Name }) {
 					return nil
 				}
 				o := OutdatedMount{Init: group.init, Container: i, Index: j}
-				if at := slices.IndexFunc(group.current, func(c corev1.VolumeMount) bool { return c.MountPath == m.MountPath }); at >= 0 {
-					if o.Replacement = &group.current[at]; !volumes.Has(o.Replacement.Name) {
+				if at := slices.IndexFunc(group.ownerMounts, func(c corev1.VolumeMount) bool { return c.MountPath == m.MountPath }); at >= 0 {
+					if o.Replacement = &group.ownerMounts[at]; !volumeNames.Has(o.Replacement.Name) {
 						return nil
 					}
 				}
@@ -64,25 +67,28 @@ func outdatedMounts(pod *corev1.Pod, volumes sets.Set[string], id Identity, owne
 	return outdated
 }
 
-// containers returns the templates of a pod's containers, and whether an owner has a change that Strimzi has not
+// containerTemplates returns the templates of a pod's containers, and whether an owner has a change that Strimzi has not
 // reconciled. The owners must exist.
-func (o Owners) containers(id Identity) (main, init *apiv1.ContainerTemplate, changed bool) {
-	pending := func(generation, observed int64) bool { return generation > max(observed, 1) }
+func (o Owners) containerTemplates(id Identity) (mainTemplate, initTemplate *apiv1.ContainerTemplate, hasUnreconciledChange bool) {
+	// Generation 1 is the creation of the resource and not a change, so no mount can be outdated yet.
+	isUnreconciled := func(generation, observed int64) bool { return generation > max(observed, 1) }
 	var t *apiv1.ConnectTemplate
 	switch id.Component {
 	case apiv1.ComponentKafkaConnect:
-		t, changed = o.Connect.Spec.Template, pending(o.Connect.Generation, o.Connect.Status.ObservedGeneration)
+		t, hasUnreconciledChange = o.Connect.Spec.Template, isUnreconciled(o.Connect.Generation, o.Connect.Status.ObservedGeneration)
 	case apiv1.ComponentMirrorMaker2:
-		t, changed = o.MirrorMaker2.Spec.Template, pending(o.MirrorMaker2.Generation, o.MirrorMaker2.Status.ObservedGeneration)
+		t, hasUnreconciledChange = o.MirrorMaker2.Spec.Template,
+			isUnreconciled(o.MirrorMaker2.Generation, o.MirrorMaker2.Status.ObservedGeneration)
 	default:
-		main, _ = templating.KafkaContainer(o.Kafka.Spec.Kafka.Template, o.Pool.Spec.Template)
-		init, _ = templating.InitContainer(o.Kafka.Spec.Kafka.Template, o.Pool.Spec.Template)
-		changed = pending(o.Kafka.Generation, o.Kafka.Status.ObservedGeneration) || pending(o.Pool.Generation, o.Pool.Status.ObservedGeneration)
+		mainTemplate, _ = templating.KafkaContainer(o.Kafka.Spec.Kafka.Template, o.Pool.Spec.Template)
+		initTemplate, _ = templating.InitContainer(o.Kafka.Spec.Kafka.Template, o.Pool.Spec.Template)
+		hasUnreconciledChange = isUnreconciled(o.Kafka.Generation, o.Kafka.Status.ObservedGeneration) ||
+			isUnreconciled(o.Pool.Generation, o.Pool.Status.ObservedGeneration)
 	}
 	if t != nil {
-		main, init = t.ConnectContainer, t.InitContainer
+		mainTemplate, initTemplate = t.ConnectContainer, t.InitContainer
 	}
-	return main, init, changed
+	return mainTemplate, initTemplate, hasUnreconciledChange
 }
 
 func mountsOf(t *apiv1.ContainerTemplate) []corev1.VolumeMount {

@@ -8,11 +8,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// ErrNoOwner marks a pod whose owner was not found.
+// ErrNoOwner means that a resource to which a pod belongs, such as its Kafka or KafkaNodePool, was not found.
 var ErrNoOwner = errors.New("no owner")
 
-// Owners are the resources from which a pod's templated volumes come. A nil field means that the resource does not exist.
-// The pod's component decides which fields are used.
+// Owners are the resources that can list a pod's templated volumes, which are volumes with per-node placeholders such as
+// {nodeId}. A nil field means that the resource does not exist. Identity.Component decides which fields are used.
 type Owners struct {
 	// Kafka and Pool own a Kafka pod together.
 	Kafka *apiv1.Kafka
@@ -30,28 +30,28 @@ func (o Owners) Applied(id Identity) (templating.Applied, error) {
 	switch id.Component {
 	case apiv1.ComponentKafkaConnect:
 		if o.Connect == nil {
-			return templating.Applied{}, missing(apiv1.KindKafkaConnect, id.Cluster)
+			return templating.Applied{}, missingOwnerError(apiv1.KindKafkaConnect, id.Cluster)
 		}
 		return templating.ForConnect(o.Connect)
 	case apiv1.ComponentMirrorMaker2:
 		if o.MirrorMaker2 == nil {
-			return templating.Applied{}, missing(apiv1.KindKafkaMirrorMaker2, id.Cluster)
+			return templating.Applied{}, missingOwnerError(apiv1.KindKafkaMirrorMaker2, id.Cluster)
 		}
 		return templating.ForMirrorMaker2(o.MirrorMaker2)
 	}
 	if o.Kafka == nil {
-		return templating.Applied{}, missing(apiv1.KindKafka, id.Cluster)
+		return templating.Applied{}, missingOwnerError(apiv1.KindKafka, id.Cluster)
 	}
 	if o.Pool == nil {
-		return templating.Applied{}, missing(apiv1.KindKafkaNodePool, id.Pool)
+		return templating.Applied{}, missingOwnerError(apiv1.KindKafkaNodePool, id.Pool)
 	}
-	if of := o.Pool.Labels[apiv1.LabelCluster]; of != id.Cluster {
+	if poolCluster := o.Pool.Labels[apiv1.LabelCluster]; poolCluster != id.Cluster {
 		return templating.Applied{}, fmt.Errorf("%w: KafkaNodePool %s belongs to cluster %q, not to %q",
-			ErrNoOwner, id.Pool, of, id.Cluster)
+			ErrNoOwner, id.Pool, poolCluster, id.Cluster)
 	}
 	return templating.ForKafkaNode(o.Kafka, o.Pool)
 }
 
-func missing(kind, name string) error {
+func missingOwnerError(kind, name string) error {
 	return fmt.Errorf("%w: %s %s does not exist", ErrNoOwner, kind, name)
 }

@@ -9,7 +9,7 @@ import (
 // message, as in: "/etc" is not relative.
 type PathFault string
 
-// Faults of a path.
+// The reasons why the API server refuses a path.
 const (
 	PathEmpty          PathFault = "is empty"
 	PathAbsolute       PathFault = "is not relative"

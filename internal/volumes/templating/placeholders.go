@@ -55,8 +55,8 @@ const (
 	PlaceholderNodePodName = "{nodePodName}"
 )
 
-// Replace replaces the placeholders in s in a single pass, so that a pod's name is never taken for a
-// placeholder. Everything else is kept.
+// Replace replaces {nodeId} and {nodePodName} in s, and keeps all other text. It makes a single pass, so that inserted text is
+// never searched for placeholders again.
 func Replace(s string, n Node) string {
 	if !strings.Contains(s, "{") {
 		return s
@@ -84,11 +84,12 @@ func Replace(s string, n Node) string {
 	}
 }
 
-// Placeholders lists everything in braces in s, including the braces, in order of appearance: known are
-// the two placeholders that Replace replaces, unknown is everything else, such as {nodeID} or {}. unclosed
-// reports a brace that is not closed before the next one opens.
+// Placeholders finds all text in braces in s, and returns it with the braces, in order of appearance:
+//   - known has the occurrences of {nodeId} and {nodePodName}.
+//   - unknown has everything else, such as {nodeID} or {}.
+//   - unclosed reports an opening brace that is not closed before the next opening brace or the end of s.
 //
-// A closing brace without an opening one is not reported: it is never replaced.
+// A closing brace without an opening brace is ordinary text, and is not reported.
 func Placeholders(s string) (known, unknown []string, unclosed bool) {
 	for {
 		open := strings.IndexByte(s, '{')

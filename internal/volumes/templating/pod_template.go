@@ -4,13 +4,13 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
 // Paths of a list of templated volumes within its object.
 const (
-	pathKafka      = "spec.kafka.template.pod.templatedVolumes"
-	pathOther      = "spec.template.pod.templatedVolumes"
-	pathAnnotation = "metadata.annotations[" + apiv1.AnnotationPodTemplatedVolumes + "]"
+	pathInKafka      = "spec.kafka.template.pod.templatedVolumes"
+	pathInOtherKinds = "spec.template.pod.templatedVolumes"
+	pathInAnnotation = "metadata.annotations[" + apiv1.AnnotationPodTemplatedVolumes + "]"
 )
 
 // Applied is the list of templated volumes that applies to a pod, together with its owner, which is the resource that has the
-// list.
+// list. The placeholders in the volumes, such as {nodeId}, are not replaced yet.
 type Applied struct {
 	// Volumes in the owner's order.
 	Volumes []apiv1.TemplatedVolume
@@ -22,7 +22,7 @@ type Applied struct {
 
 // InAnnotation reports whether the list comes from the annotation sluice.dev/pod-templated-volumes rather than from the field
 // template.pod.templatedVolumes.
-func (a Applied) InAnnotation() bool { return a.Path == pathAnnotation }
+func (a Applied) InAnnotation() bool { return a.Path == pathInAnnotation }
 
 // ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's as a whole if the pool
 // has a pod template (even an empty one) or the annotation sluice.dev/pod-templated-volumes. The only possible error is
@@ -30,7 +30,7 @@ func (a Applied) InAnnotation() bool { return a.Path == pathAnnotation }
 func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error) {
 	if pool != nil {
 		pod := podTemplate(pool.Spec.Template)
-		a, fromAnnotation, err := applied(apiv1.KindKafkaNodePool, pool.Name, pathOther, pod, pool.Annotations)
+		a, fromAnnotation, err := readOwnerList(apiv1.KindKafkaNodePool, pool.Name, pathInOtherKinds, pod, pool.Annotations)
 		if pod != nil || fromAnnotation {
 			return a, err
 		}
@@ -38,7 +38,7 @@ func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error
 	if kafka == nil {
 		return Applied{}, nil
 	}
-	a, _, err := applied(apiv1.KindKafka, kafka.Name, pathKafka, podTemplate(kafka.Spec.Kafka.Template), kafka.Annotations)
+	a, _, err := readOwnerList(apiv1.KindKafka, kafka.Name, pathInKafka, podTemplate(kafka.Spec.Kafka.Template), kafka.Annotations)
 	return a, err
 }
 
@@ -58,18 +58,19 @@ func forWorkers(kind, name string, t *apiv1.ConnectTemplate, annotations map[str
 	if t != nil {
 		pod = t.Pod
 	}
-	a, _, err := applied(kind, name, pathOther, pod, annotations)
+	a, _, err := readOwnerList(kind, name, pathInOtherKinds, pod, annotations)
 	return a, err
 }
 
-func applied(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (Applied, bool, error) {
+// readOwnerList reads the templated volumes of one resource. The bool result reports whether they come from the annotation.
+func readOwnerList(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (Applied, bool, error) {
 	var field []apiv1.TemplatedVolume
 	if pod != nil {
 		field = pod.TemplatedVolumes
 	}
 	list, fromAnnotation, err := List(field, annotations[apiv1.AnnotationPodTemplatedVolumes])
 	if fromAnnotation {
-		path = pathAnnotation
+		path = pathInAnnotation
 	}
 	return Applied{Volumes: list, Kind: kind, Name: name, Path: path}, fromAnnotation, err
 }
@@ -77,38 +78,35 @@ func applied(kind, name, path string, pod *apiv1.PodTemplate, annotations map[st
 // PodTemplate returns the pod template that applies to the pods of a pool, and whether it is the pool's own: a pool's
 // template.pod, even if it is {}, replaces the Kafka's as a whole. Unlike ForKafkaNode, it ignores the annotation
 // sluice.dev/pod-templated-volumes.
-func PodTemplate(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.PodTemplate, ofPool bool) {
-	return choose(podTemplate(kafka), podTemplate(pool))
+func PodTemplate(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.PodTemplate, fromPool bool) {
+	return preferPool(podTemplate(kafka), podTemplate(pool))
 }
 
-// KafkaContainer returns the template of the container named kafka that applies
-// to the pods of a pool, and whether it is the pool's own; it is replaced
-// independently of the pod template.
-func KafkaContainer(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.ContainerTemplate, ofPool bool) {
-	of := func(t *apiv1.KafkaTemplate) *apiv1.ContainerTemplate { return t.KafkaContainer }
-	return choose(part(kafka, of), part(pool, of))
+// KafkaContainer returns the template of the container "kafka" for the pods of a pool, and whether it is the pool's own. The
+// pool's template.kafkaContainer replaces the Kafka's, whether or not the pool also has a pod template.
+func KafkaContainer(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.ContainerTemplate, fromPool bool) {
+	getField := func(t *apiv1.KafkaTemplate) *apiv1.ContainerTemplate { return t.KafkaContainer }
+	return preferPool(fieldOrNil(kafka, getField), fieldOrNil(pool, getField))
 }
 
-// InitContainer returns the template of the init container named kafka-init that
-// applies to the pods of a pool, and whether it is the pool's own; it is
-// replaced independently of the pod template.
-func InitContainer(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.ContainerTemplate, ofPool bool) {
-	of := func(t *apiv1.KafkaTemplate) *apiv1.ContainerTemplate { return t.InitContainer }
-	return choose(part(kafka, of), part(pool, of))
+// InitContainer is like KafkaContainer, for the init container "kafka-init" (template.initContainer).
+func InitContainer(kafka, pool *apiv1.KafkaTemplate) (t *apiv1.ContainerTemplate, fromPool bool) {
+	getField := func(t *apiv1.KafkaTemplate) *apiv1.ContainerTemplate { return t.InitContainer }
+	return preferPool(fieldOrNil(kafka, getField), fieldOrNil(pool, getField))
 }
 
 func podTemplate(t *apiv1.KafkaTemplate) *apiv1.PodTemplate {
-	return part(t, func(t *apiv1.KafkaTemplate) *apiv1.PodTemplate { return t.Pod })
+	return fieldOrNil(t, func(t *apiv1.KafkaTemplate) *apiv1.PodTemplate { return t.Pod })
 }
 
-func part[T any](t *apiv1.KafkaTemplate, of func(*apiv1.KafkaTemplate) *T) *T {
+func fieldOrNil[T any](t *apiv1.KafkaTemplate, getField func(*apiv1.KafkaTemplate) *T) *T {
 	if t == nil {
 		return nil
 	}
-	return of(t)
+	return getField(t)
 }
 
-func choose[T any](kafka, pool *T) (t *T, ofPool bool) {
+func preferPool[T any](kafka, pool *T) (t *T, fromPool bool) {
 	if pool != nil {
 		return pool, true
 	}

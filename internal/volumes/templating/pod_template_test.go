@@ -29,7 +29,7 @@ func withPod(volumes ...apiv1.TemplatedVolume) *apiv1.KafkaTemplate {
 	return &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: volumes}}
 }
 
-func TestPoolsTemplatedVolumesReplaceThoseOfTheKafka(t *testing.T) {
+func TestTemplatedVolumesOfANodePoolReplaceThoseOfItsKafka(t *testing.T) {
 	ofKafka, ofPool := secretVolume("a", "of-kafka"), secretVolume("a", "of-pool")
 	fromKafka := Applied{
 		Volumes: []apiv1.TemplatedVolume{ofKafka}, Kind: "Kafka", Name: "my-cluster", Path: "spec.kafka.template.pod.templatedVolumes",

@@ -78,9 +78,11 @@ func pod(n int, secret string, changes ...func(*Pod)) Pod {
 	return p
 }
 
-// right returns a pod that has the desired volume, and wrong returns a pod that does not.
-func right(n int, changes ...func(*Pod)) Pod { return pod(n, fmt.Sprintf("creds-%d", n), changes...) }
-func wrong(n int, changes ...func(*Pod)) Pod { return pod(n, "old", changes...) }
+// upToDatePod returns a pod that has the desired volume, and driftedPod returns a pod that does not.
+func upToDatePod(n int, changes ...func(*Pod)) Pod {
+	return pod(n, fmt.Sprintf("creds-%d", n), changes...)
+}
+func driftedPod(n int, changes ...func(*Pod)) Pod { return pod(n, "old", changes...) }
 
 func hangs(p *Pod) {
 	p.Live.Status = corev1.PodStatus{
@@ -98,19 +100,19 @@ func crashes(p *Pod) {
 	}}}
 }
 
-func absent(p *Pod)    { p.Live = nil }
-func leaving(p *Pod)   { p.Live.DeletionTimestamp = &metav1.Time{} }
-func asked(p *Pod)     { p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] = "true" }
-func older(p *Pod)     { p.Live.Annotations[apiv1.AnnotationRevision] = "0" }
-func successor(p *Pod) { p.Live.UID = types.UID("second-" + p.Name) }
-func opaque(p *Pod)    { p.Entry = nil }
+func absent(p *Pod)              { p.Live = nil }
+func beingDeleted(p *Pod)        { p.Live.DeletionTimestamp = &metav1.Time{} }
+func markedForRestart(p *Pod)    { p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] = "true" }
+func ofOlderRevision(p *Pod)     { p.Live.Annotations[apiv1.AnnotationRevision] = "0" }
+func recreated(p *Pod)           { p.Live.UID = types.UID("second-" + p.Name) }
+func withUnreadableEntry(p *Pod) { p.Entry = nil }
 
 func secretVolume(name, secret string) corev1.Volume {
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: secret}}}
 }
 
-// wantedBy returns the hash of the volumes that the list above gives a pod.
-func wantedBy(name string) string {
+// desiredHashOf returns the hash of the volumes that the list above gives a pod.
+func desiredHashOf(name string) string {
 	h, err := podvolumes.Hash([]corev1.Volume{secretVolume("creds", "creds-"+name[strings.LastIndexByte(name, '-')+1:])})
 	if err != nil {
 		panic(err)
@@ -118,11 +120,11 @@ func wantedBy(name string) string {
 	return h
 }
 
-// began returns a record of restarts of the original pods with these names.
-func began(names ...string) Record {
+// recordOfRestarts returns a record of restarts of the original pods with these names.
+func recordOfRestarts(names ...string) Record {
 	r := Record{}
 	for _, name := range names {
-		r[name] = Attempt{UID: types.UID("first-" + name), Desired: wantedBy(name)}
+		r[name] = Attempt{UID: types.UID("first-" + name), Desired: desiredHashOf(name)}
 	}
 	return r
 }

@@ -12,30 +12,32 @@ import (
 )
 
 // Decide chooses the next pod to restart in one cluster. A pod needs a restart if it has "drifted", which means that a new pod
-// would get other templated volumes. At most one pod is restarted at a time:
+// would get other templated volumes (volumes with per-node placeholders such as {nodeId}). At most one pod is restarted at a
+// time:
 //
-//   - A pod that never started goes first, because it may keep other pods from becoming ready. It waits only while another pod
-//     is being replaced. It does not wait for Strimzi to reconcile the resources, because Strimzi writes a Kafka's status only
-//     after it has waited for all of its pods (podsReady in its KafkaReconciler).
+//   - A pod that never started goes first, because it may keep other pods from becoming ready. Its restart waits only while
+//     another pod is being replaced. It does not wait for Strimzi to reconcile the resources, because Strimzi writes a Kafka's
+//     status only after it has waited for all of its pods (podsReady in its KafkaReconciler).
 //   - A ready pod is restarted only if Strimzi has reconciled the latest resources and has no pod to replace, and all other
 //     pods are ready.
 //
-// Each restart is first recorded in an annotation of the pod's owner, the resource that lists its templated volumes. If the new
-// pod still lacks the desired volumes, no other pod of that owner is restarted until the desired volumes change or the record
-// is removed. The exception is a pod to which the webhook gave an outdated list of volumes, which is restarted once more.
+// Each restart is first written to a restart record. That is an annotation on the pod's owner, the resource that lists its
+// templated volumes. If the new pod still lacks the desired volumes, the restart did not help. No other pod of that owner is
+// then restarted until the desired volumes change or the record is removed. There is one exception: if Sluice's pod webhook
+// gave the new pod the volumes of an outdated list, that pod is restarted once more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Undecided: true, Reason: why}
 	}
-	states := statesOf(c)
+	states := podStatesOf(c)
 	records := readRecords(c, states)
-	d := Decision{Action: Wait, Notes: notes(c, states, records), Missing: missingPods(states)}
-	chosen, action, reason := choose(c, states, records)
+	d := Decision{Action: Wait, Notes: collectWarnings(c, states, records), Missing: missingPods(states)}
+	chosen, action, reason := choosePodToRestart(c, states, records)
 	if action != Wait {
-		d.Action, d.Pod, d.Owner, d.Change = action, chosen.Live, chosen.owner(), describe(chosen.drift)
-		records.begin(chosen)
+		d.Action, d.Pod, d.Owner, d.Change = action, chosen.Live, chosen.owner(), describeDifferences(chosen.drift)
+		records.recordRestart(chosen)
 	}
-	d.Records = records.changes()
+	d.Records = records.changedRecords()
 	d.Reason = reason
 	return d
 }
@@ -50,7 +52,7 @@ type Decision struct {
 	Change string
 	// Records are the restart records to write before the action. An empty record removes the annotation.
 	Records []OwnerRecord
-	// Notes are reported as Events on the owners. The list is complete unless Undecided is true.
+	// Notes are warnings to report as Events on the owners. The list has all current warnings, unless Undecided is true.
 	Notes []Note
 	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
 	Missing []MissingPod
@@ -61,7 +63,7 @@ type Decision struct {
 	Reason string
 }
 
-// Writes reports whether anything must be written.
+// Writes reports whether carrying out the decision changes a pod or a restart record.
 func (d Decision) Writes() bool { return d.Action != Wait || len(d.Records) > 0 }
 
 // Action is what to do with one pod.
@@ -70,14 +72,14 @@ type Action string
 const (
 	// Wait means to do nothing.
 	Wait Action = "Wait"
-	// Mark asks Strimzi to restart a ready pod, by AnnotationManualRollingUpdate.
+	// Mark means to annotate a ready pod with AnnotationManualRollingUpdate, which asks Strimzi to restart it.
 	Mark Action = "Mark"
 	// Delete deletes a pod that never started: Strimzi refuses to restart a stuck pod (isPodStuck in its KafkaRoller), and
 	// deleting a pod that never ran disrupts nothing.
 	Delete Action = "Delete"
 )
 
-// OwnerRecord is a record to be stored with an owner.
+// OwnerRecord is a restart record, with the resource in whose annotation it is to be stored.
 type OwnerRecord struct {
 	Owner  Owner
 	Record Record
@@ -85,7 +87,7 @@ type OwnerRecord struct {
 
 // MissingPod is a pod that Strimzi has yet to create.
 type MissingPod struct {
-	// Name of the pod, and of its pod set.
+	// Name is the name of the pod, and Set is the name of its StrimziPodSet.
 	Name, Set string
 	// Owner is the resource that lists the pod's templated volumes.
 	Owner Owner
@@ -93,17 +95,17 @@ type MissingPod struct {
 
 func missingPods(states []*podState) []MissingPod {
 	var out []MissingPod
-	for _, v := range states {
-		if v.life == missing && !v.NameTaken && v.getsVolumes {
-			out = append(out, MissingPod{Name: v.Name, Set: v.Set, Owner: v.owner()})
+	for _, pod := range states {
+		if pod.phase == podMissing && !pod.NameTaken && pod.needsWebhook {
+			out = append(out, MissingPod{Name: pod.Name, Set: pod.Set, Owner: pod.owner()})
 		}
 	}
 	return out
 }
 
-// skipReason says why a cluster is not checked, or "".
+// skipReason says why a cluster is not checked, or returns "" if the cluster is checked.
 func skipReason(c *Cluster) string {
-	m := c.main()
+	m := c.clusterResource()
 	switch {
 	case m == nil:
 		return "its resource does not exist"
@@ -115,10 +117,10 @@ func skipReason(c *Cluster) string {
 	return ""
 }
 
-func statesOf(c *Cluster) []*podState {
+func podStatesOf(c *Cluster) []*podState {
 	states := make([]*podState, 0, len(c.Pods))
 	for _, p := range c.Pods {
-		states = append(states, stateOf(c, p))
+		states = append(states, newPodState(c, p))
 	}
 	slices.SortFunc(states, func(a, b *podState) int {
 		return cmp.Or(cmp.Compare(a.id.Node.ID, b.id.Node.ID), cmp.Compare(a.Name, b.Name))
@@ -126,62 +128,62 @@ func statesOf(c *Cluster) []*podState {
 	return states
 }
 
-// choose picks the pod to restart and the action, or returns Wait. The string explains the choice.
-func choose(c *Cluster, states []*podState, records *restartRecords) (*podState, Action, string) {
-	if !slices.ContainsFunc(states, func(v *podState) bool { return v.state == drifted }) {
+// choosePodToRestart picks the pod to restart and the action, or returns Wait. The string explains the choice.
+func choosePodToRestart(c *Cluster, states []*podState, records *restartRecords) (*podState, Action, string) {
+	if !slices.ContainsFunc(states, func(pod *podState) bool { return pod.volumeStatus == volumesDrifted }) {
 		return nil, Wait, "no pod has drifted"
 	}
 	if slices.ContainsFunc(c.owners(), func(o Owner) bool { return apiv1.Paused(c.Object(o)) }) {
 		return nil, Wait, "its reconciliation is paused"
 	}
-	hanging, running := candidates(states, records)
-	if hanging != nil {
-		if name := records.underWay(states); name != "" {
+	neverStartedPod, readyPod := restartCandidates(states, records)
+	if neverStartedPod != nil {
+		if name := records.podBeingReplaced(states); name != "" {
 			return nil, Wait, fmt.Sprintf("pod %s is being replaced", name)
 		}
-		return hanging, Delete, fmt.Sprintf("pod %s never started and has drifted", hanging.Name)
+		return neverStartedPod, Delete, fmt.Sprintf("pod %s never started and has drifted", neverStartedPod.Name)
 	}
-	if running == nil {
+	if readyPod == nil {
 		return nil, Wait, "no drifted pod may be restarted"
 	}
-	if why := blocker(c, states, running); why != "" {
+	if why := explainWhyRestartMustWait(c, states, readyPod); why != "" {
 		return nil, Wait, why
 	}
-	return running, Mark, fmt.Sprintf("pod %s has drifted and all others are ready", running.Name)
+	return readyPod, Mark, fmt.Sprintf("pod %s has drifted and all others are ready", readyPod.Name)
 }
 
-// candidates returns two drifted pods that may be restarted: the first pod that never started and that Strimzi will not
+// restartCandidates returns two drifted pods that may be restarted: the first pod that never started and that Strimzi will not
 // replace anyway, and the first ready pod. Each is nil if there is no such pod.
-func candidates(states []*podState, records *restartRecords) (hanging, running *podState) {
-	for _, v := range states {
-		if v.state != drifted || !v.consent || records.stopped(v.owner()) {
+func restartCandidates(states []*podState, records *restartRecords) (neverStartedPod, readyPod *podState) {
+	for _, pod := range states {
+		if pod.volumeStatus != volumesDrifted || !pod.restartAllowed || records.areRestartsStopped(pod.owner()) {
 			continue
 		}
 		switch {
-		case hanging == nil && v.life == neverStarted && !v.outdated():
-			hanging = v
-		case running == nil && v.life == ready:
-			running = v
+		case neverStartedPod == nil && pod.phase == podNeverStarted && !pod.differsFromPodSet():
+			neverStartedPod = pod
+		case readyPod == nil && pod.phase == podReady:
+			readyPod = pod
 		}
 	}
-	return hanging, running
+	return neverStartedPod, readyPod
 }
 
-// blocker says why no ready pod may be restarted, or "".
-func blocker(c *Cluster, states []*podState, chosen *podState) string {
+// explainWhyRestartMustWait says why the chosen ready pod cannot be restarted yet, or returns "" if it can.
+func explainWhyRestartMustWait(c *Cluster, states []*podState, chosen *podState) string {
 	for _, o := range c.owners() {
 		if isUnreconciled(c.Object(o)) {
 			return fmt.Sprintf("%s %s has a generation that was not reconciled yet", o.Kind, o.Name)
 		}
 	}
-	for _, v := range states {
+	for _, pod := range states {
 		switch {
-		case v.outdated():
-			return fmt.Sprintf("pod %s is not of its pod set's revision", v.Name)
-		case v.marked():
-			return fmt.Sprintf("pod %s is marked to be restarted", v.Name)
-		case v != chosen && v.life != ready:
-			return fmt.Sprintf("pod %s is not ready (%s)", v.Name, v.life)
+		case pod.differsFromPodSet():
+			return fmt.Sprintf("pod %s is not of its pod set's revision", pod.Name)
+		case pod.isMarkedForRestart():
+			return fmt.Sprintf("pod %s is marked to be restarted", pod.Name)
+		case pod != chosen && pod.phase != podReady:
+			return fmt.Sprintf("pod %s is not ready (%s)", pod.Name, pod.phase)
 		}
 	}
 	return ""
@@ -203,19 +205,19 @@ func isUnreconciled(o metav1.Object) bool {
 	return observed != o.GetGeneration()
 }
 
-// consent reports whether Sluice may restart a pod. AnnotationRollVolumes on the pool or on the cluster's resource decides.
-// Without it, Sluice restarts the pod only if the list of volumes is in an annotation, because nothing else restarts pods
-// when that annotation changes.
-func consent(c *Cluster, v *podState) bool {
-	if pool := c.Pools[v.id.Pool]; pool != nil {
+// isRestartAllowed reports whether the user permits Sluice to restart a pod. The annotation AnnotationRollVolumes decides, and
+// the pool's value overrides the cluster's. By default, restarts are allowed only if the templated volumes are listed in an
+// annotation instead of the spec, because nothing else restarts pods when that annotation changes.
+func isRestartAllowed(c *Cluster, pod *podState) bool {
+	if pool := c.Pools[pod.id.Pool]; pool != nil {
 		if value, ok := pool.Annotations[apiv1.AnnotationRollVolumes]; ok {
 			return value == "true"
 		}
 	}
-	if m := c.main(); m != nil {
+	if m := c.clusterResource(); m != nil {
 		if value, ok := m.GetAnnotations()[apiv1.AnnotationRollVolumes]; ok {
 			return value == "true"
 		}
 	}
-	return v.applied.InAnnotation()
+	return pod.ownerList.InAnnotation()
 }

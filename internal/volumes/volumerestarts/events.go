@@ -13,42 +13,43 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// notes returns the warnings to record as Events on a cluster's owners, which are the resources that can list templated
-// volumes. The order is fixed.
-func notes(c *Cluster, states []*podState, b *restartRecords) []Note {
+// collectWarnings returns the warnings about a cluster's templated volumes, in a fixed order. Each warning becomes an Event on
+// an owner, which is a resource that can list templated volumes, such as a Kafka or a KafkaNodePool.
+func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []Note {
 	var out []Note
-	for _, o := range b.owners {
-		var own []*podState
-		for _, v := range states {
-			if v.owner() == o || v.applied.Kind == "" && o.Kind == c.mainKind() {
-				own = append(own, v)
+	for _, o := range records.owners {
+		var ownerPods []*podState
+		for _, pod := range states {
+			// A pod whose owner is unknown is reported on the Kafka, KafkaConnect or KafkaMirrorMaker2.
+			if pod.owner() == o || pod.ownerList.Kind == "" && o.Kind == c.clusterKind() {
+				ownerPods = append(ownerPods, pod)
 			}
 		}
-		out = append(out, waiting(c, o, own)...)
-		out = append(out, stopped(o, b)...)
-		out = append(out, overridden(o, own)...)
-		out = append(out, undetermined(o, own)...)
+		out = append(out, pendingRestartWarnings(c, o, ownerPods)...)
+		out = append(out, stoppedRestartsWarnings(o, records)...)
+		out = append(out, overriddenVolumeWarnings(o, ownerPods)...)
+		out = append(out, uncheckedPodWarnings(o, ownerPods)...)
 	}
 	return out
 }
 
-// Note is an Event to report for an owner.
+// Note is a warning to report as an Event on an owner.
 type Note struct {
 	Owner  Owner
 	Reason string
-	// Subject distinguishes notes of the same owner and reason.
+	// Subject tells apart warnings with the same owner and reason. It is, for example, the name of a volume.
 	Subject string
 	Message string
-	// After is how long the note must have applied before it is reported.
+	// After is how long the problem must persist before the Event is reported.
 	After time.Duration
 }
 
-func note(o Owner, reason, subject, text string) Note {
+func newWarning(o Owner, reason, subject, text string) Note {
 	return Note{Owner: o, Reason: reason, Subject: subject, Message: text}
 }
 
-// names lists some pods for a message.
-func names(states []*podState) string {
+// formatPodNames lists the first few pod names for a message.
+func formatPodNames(states []*podState) string {
 	pods := make([]string, len(states))
 	for i, state := range states {
 		pods[i] = state.Name
@@ -56,26 +57,27 @@ func names(states []*podState) string {
 	return words.Named("Pod", pods, 5)
 }
 
-// describe shows the actual and the desired source of the first few volumes that differ.
-func describe(differences []podvolumes.Difference) string {
-	const most, width = 2, 180
-	texts := make([]string, 0, most)
+// describeDifferences shows the actual and the desired source of the first few volumes that differ.
+func describeDifferences(differences []podvolumes.Difference) string {
+	const maxListedVolumes, maxSourceBytes = 2, 180
+	texts := make([]string, 0, maxListedVolumes)
 	for i, d := range differences {
-		if i == most {
-			texts = append(texts, fmt.Sprintf("%d more volumes differ", len(differences)-most))
+		if i == maxListedVolumes {
+			texts = append(texts, fmt.Sprintf("%d more volumes differ", len(differences)-maxListedVolumes))
 			break
 		}
-		own := "is missing"
+		actual := "is missing"
 		if d.Actual != nil {
-			own = "is " + words.CutBytes(source(*d.Actual), width)
+			actual = "is " + words.CutBytes(formatVolumeSource(*d.Actual), maxSourceBytes)
 		}
-		texts = append(texts, fmt.Sprintf("Volume %q %s, the template says %s", d.Desired.Name, own, words.CutBytes(source(d.Desired), width)))
+		texts = append(texts, fmt.Sprintf("Volume %q %s, the template says %s",
+			d.Desired.Name, actual, words.CutBytes(formatVolumeSource(d.Desired), maxSourceBytes)))
 	}
 	return strings.Join(texts, ". ")
 }
 
-func source(v corev1.Volume) string {
-	raw, err := json.Marshal(v.VolumeSource)
+func formatVolumeSource(pod corev1.Volume) string {
+	raw, err := json.Marshal(pod.VolumeSource)
 	if err != nil {
 		return err.Error()
 	}
@@ -85,23 +87,24 @@ func source(v corev1.Volume) string {
 // ReasonVolumesDiffer is the reason of Events for a volume that is used instead of a templated volume of the same name.
 const ReasonVolumesDiffer = "VolumesDiffer"
 
-// overridden returns a note for each templated volume that pods do not get because they have another volume of that name.
-func overridden(o Owner, own []*podState) []Note {
-	pods := map[string][]*podState{}
-	var order []podvolumes.Difference
-	for _, v := range own {
-		for _, d := range v.overridden {
-			if pods[d.Desired.Name] == nil {
-				order = append(order, d)
+// overriddenVolumeWarnings returns a warning for each templated volume that pods do not get because they have another volume of
+// that name.
+func overriddenVolumeWarnings(o Owner, ownerPods []*podState) []Note {
+	podsByVolume := map[string][]*podState{}
+	var firstDifferences []podvolumes.Difference
+	for _, pod := range ownerPods {
+		for _, d := range pod.overridingVolumes {
+			if podsByVolume[d.Desired.Name] == nil {
+				firstDifferences = append(firstDifferences, d)
 			}
-			pods[d.Desired.Name] = append(pods[d.Desired.Name], v)
+			podsByVolume[d.Desired.Name] = append(podsByVolume[d.Desired.Name], pod)
 		}
 	}
 	var out []Note
-	for _, d := range order {
-		out = append(out, note(o, ReasonVolumesDiffer, d.Desired.Name, fmt.Sprintf(
+	for _, d := range firstDifferences {
+		out = append(out, newWarning(o, ReasonVolumesDiffer, d.Desired.Name, fmt.Sprintf(
 			"Another volume of the same name is used instead of the templated one in %s. %s",
-			names(pods[d.Desired.Name]), describe([]podvolumes.Difference{d}))))
+			formatPodNames(podsByVolume[d.Desired.Name]), describeDifferences([]podvolumes.Difference{d}))))
 	}
 	return out
 }
@@ -109,18 +112,18 @@ func overridden(o Owner, own []*podState) []Note {
 // ReasonVolumesUnknown is the reason of Events for pods that cannot be checked.
 const ReasonVolumesUnknown = "VolumesUnknown"
 
-// undetermined returns a note for each reason why the volumes of existing pods cannot be checked.
-func undetermined(o Owner, own []*podState) []Note {
-	pods := map[string][]*podState{}
-	for _, v := range own {
-		if v.fault != "" && v.life != missing && v.life != terminating {
-			pods[v.fault] = append(pods[v.fault], v)
+// uncheckedPodWarnings returns a warning for each reason why the volumes of existing pods cannot be checked.
+func uncheckedPodWarnings(o Owner, ownerPods []*podState) []Note {
+	podsByReason := map[string][]*podState{}
+	for _, pod := range ownerPods {
+		if pod.unknownReason != "" && pod.phase != podMissing && pod.phase != podTerminating {
+			podsByReason[pod.unknownReason] = append(podsByReason[pod.unknownReason], pod)
 		}
 	}
 	var out []Note
-	for _, fault := range sortedKeys(pods) {
-		out = append(out, note(o, ReasonVolumesUnknown, fault, fmt.Sprintf(
-			"The templated volumes of %s cannot be checked: %s", names(pods[fault]), fault)))
+	for _, reason := range sortedKeys(podsByReason) {
+		out = append(out, newWarning(o, ReasonVolumesUnknown, reason, fmt.Sprintf(
+			"The templated volumes of %s cannot be checked: %s", formatPodNames(podsByReason[reason]), reason)))
 	}
 	return out
 }
@@ -132,37 +135,37 @@ const ReasonVolumesWaitForRestart = "VolumesWaitForRestart"
 // status (updateNodePoolStatuses comes before podSet in its KafkaReconciler).
 const podSetDelay = time.Minute
 
-// waiting returns notes for the pods that lack their templated volumes and that Sluice does not restart, either because the
-// user has not permitted restarts, or because the pod is not ready.
-func waiting(c *Cluster, o Owner, own []*podState) []Note {
-	var asked, crashed []*podState
-	for _, v := range own {
+// pendingRestartWarnings returns warnings for the pods that lack their templated volumes and that Sluice does not restart,
+// either because the user has not permitted restarts, or because the pod is not ready.
+func pendingRestartWarnings(c *Cluster, o Owner, ownerPods []*podState) []Note {
+	var restartNotAllowed, notReady []*podState
+	for _, pod := range ownerPods {
 		switch {
-		case v.state != drifted:
-		case !v.consent && (c.ownersAreUnreconciled(v) || v.outdated()):
-			// Strimzi may be about to restart the pod anyway, so no note is needed. Strimzi 1.2 applies the templatedVolumes
+		case pod.volumeStatus != volumesDrifted:
+		case !pod.restartAllowed && (c.ownersAreUnreconciled(pod) || pod.differsFromPodSet()):
+			// Strimzi may be about to restart the pod anyway, so no warning is needed. Strimzi 1.2 applies the templatedVolumes
 			// field itself when it reconciles the resources, and every version replaces a pod that differs from its
 			// StrimziPodSet.
-		case !v.consent:
-			asked = append(asked, v)
-		case v.life == unready:
-			crashed = append(crashed, v)
+		case !pod.restartAllowed:
+			restartNotAllowed = append(restartNotAllowed, pod)
+		case pod.phase == podUnready:
+			notReady = append(notReady, pod)
 		}
 	}
 	var out []Note
-	if len(asked) > 0 {
-		n := note(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
+	if len(restartNotAllowed) > 0 {
+		n := newWarning(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes: restart each one, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
-			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift)))
+			formatPodNames(restartNotAllowed), o.Kind, apiv1.AnnotationRollVolumes, describeDifferences(restartNotAllowed[0].drift)))
 		if o.Kind == apiv1.KindKafkaNodePool {
 			n.After = podSetDelay
 		}
 		out = append(out, n)
 	}
-	if len(crashed) > 0 {
-		out = append(out, note(o, ReasonVolumesWaitForRestart, "unready", fmt.Sprintf(
+	if len(notReady) > 0 {
+		out = append(out, newWarning(o, ReasonVolumesWaitForRestart, "unready", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes, but Sluice waits while a pod is not ready: to restart such a pod now, delete it. %s",
-			names(crashed), describe(crashed[0].drift))))
+			formatPodNames(notReady), describeDifferences(notReady[0].drift))))
 	}
 	return out
 }

@@ -16,32 +16,32 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 		// want has the owner, the reason and parts of the text of each note.
 		want [][]string
 	}{
-		"a converged cluster": {cluster(right(0)), nil},
+		"a converged cluster": {cluster(upToDatePod(0)), nil},
 		"a drift that is being fixed needs no event": {
-			cluster(wrong(0), wrong(1)), nil,
+			cluster(driftedPod(0), driftedPod(1)), nil,
 		},
 		"pods that wait, with both versions": {
-			cluster(wrong(0), wrong(1), right(2)).edit(inField),
+			cluster(driftedPod(0), driftedPod(1), upToDatePod(2)).edit(inField),
 			[][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pods c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
 				`Volume "creds" is {"secret":{"secretName":"old"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"a field that Strimzi has not read yet": {
-			cluster(wrong(0)).edit(inField).edit(func(c *Cluster) { c.Owners.Kafka.Generation++ }), nil,
+			cluster(driftedPod(0)).edit(inField).edit(func(c *Cluster) { c.Owners.Kafka.Generation++ }), nil,
 		},
-		"a pod that Strimzi will replace": {cluster(wrong(0, older)).edit(inField), nil},
+		"a pod that Strimzi will replace": {cluster(driftedPod(0, ofOlderRevision)).edit(inField), nil},
 		"pods that crash": {
-			cluster(wrong(0, crashes)), [][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0 must be restarted", "is not ready", "delete it"}},
+			cluster(driftedPod(0, crashes)), [][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0 must be restarted", "is not ready", "delete it"}},
 		},
 		"a restart that did not help": {
-			cluster(wrong(0, successor), wrong(1)).remember(kafkaC, began("c-brokers-0")),
+			cluster(driftedPod(0, recreated), driftedPod(1)).remember(kafkaC, recordOfRestarts("c-brokers-0")),
 			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "Pod c-brokers-0 was restarted and still lacks", "sluice.dev/volume-restarts", `"old"`, `"creds-0"`}},
 		},
 		"a record that cannot be read": {
-			cluster(right(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationVolumeRestarts, "{") }),
+			cluster(upToDatePod(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationVolumeRestarts, "{") }),
 			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "is not a record of restarts", "remove it"}},
 		},
 		"the creator's own volume, where it differs": {
-			cluster(wrong(0), right(1)).edit(func(c *Cluster) {
+			cluster(driftedPod(0), upToDatePod(1)).edit(func(c *Cluster) {
 				for _, p := range c.Pods {
 					p.Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
 				}
@@ -49,31 +49,31 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 			[][]string{{"Kafka c", ReasonVolumesDiffer, "Another volume of the same name is used", "in Pod c-brokers-0.", `is {"secret":{"secretName":"creds-1"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"the creator's own volume, while it may not have read the template": {
-			cluster(right(0)).edit(func(c *Cluster) {
+			cluster(upToDatePod(0)).edit(func(c *Cluster) {
 				c.Pods[0].Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
 				c.Pools["brokers"].Generation++
 			}), nil,
 		},
 		"a list that cannot be read": {
-			cluster(wrong(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationPodTemplatedVolumes, "{") }),
+			cluster(driftedPod(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationPodTemplatedVolumes, "{") }),
 			[][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0 cannot be checked", "is not a list of templated volumes"}},
 		},
 		"pods that would be refused": {
-			cluster(right(0, func(p *Pod) { p.Entry.Spec.Containers[0].VolumeMounts[0].Name = "nobody's" })),
+			cluster(upToDatePod(0, func(p *Pod) { p.Entry.Spec.Containers[0].VolumeMounts[0].Name = "nobody's" })),
 			[][]string{{"Kafka c", ReasonVolumesUnknown, "a new pod would be refused", `"nobody's" of container kafka`}},
 		},
 		"an entry that cannot be read": {
-			cluster(right(0, opaque)), [][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0", "its entry in the StrimziPodSet cannot be read"}},
+			cluster(upToDatePod(0, withUnreadableEntry)), [][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0", "its entry in the StrimziPodSet cannot be read"}},
 		},
 		"the list of a pool is the pool's affair": {
-			cluster(wrong(0)).edit(func(c *Cluster) {
+			cluster(driftedPod(0)).edit(func(c *Cluster) {
 				annotate(c.Pools["brokers"], apiv1.AnnotationPodTemplatedVolumes, list)
 				rollPool("false")(c)
 			}),
 			[][]string{{"KafkaNodePool brokers", ReasonVolumesWaitForRestart, "annotate this KafkaNodePool"}},
 		},
 		"where admission is off": {
-			cluster(wrong(0)).edit(inField).edit(func(c *Cluster) { c.AdmissionDisabled = true }), nil,
+			cluster(driftedPod(0)).edit(inField).edit(func(c *Cluster) { c.AdmissionDisabled = true }), nil,
 		},
 	}
 	for name, tc := range tests {

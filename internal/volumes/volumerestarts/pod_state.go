@@ -13,142 +13,148 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-var errEntry = errors.New("its entry in the StrimziPodSet cannot be read")
+// Sluice's pod webhook adds templated volumes (volumes with per-node placeholders such as {nodeId}) to a pod when Strimzi
+// creates it. This file finds out whether an existing pod needs a restart. It simulates the webhook on the pod's entry in the
+// StrimziPodSet, and compares the result with the pod's actual volumes.
 
-// comparison says how a pod's volumes compare with the desired ones.
-type comparison string
+var errUnreadablePodSetEntry = errors.New("its entry in the StrimziPodSet cannot be read")
 
-const (
-	// current pods have all the volumes that a new pod would get.
-	current comparison = "Current"
-	// drifted pods would get other volumes if they were recreated.
-	drifted comparison = "Drifted"
-	// unknown pods cannot be checked; they are not restarted.
-	unknown comparison = "Unknown"
-)
-
-// life is the phase of a pod's lifecycle.
-type life string
+// volumeStatus says how a pod's volumes compare with the desired ones.
+type volumeStatus string
 
 const (
-	// missing pods do not exist.
-	missing life = "Missing"
-	// terminating pods are being deleted, or have ended and will be replaced.
-	terminating life = "Going"
-	// neverStarted pods have not run any of their containers.
-	neverStarted life = "NeverStarted"
-	ready        life = "Ready"
-	// unready pods have run and are not ready.
-	unready life = "Unready"
+	// volumesCurrent means that the pod has all the volumes that a new pod would get.
+	volumesCurrent volumeStatus = "Current"
+	// volumesDrifted means that the pod would get other volumes if it were recreated.
+	volumesDrifted volumeStatus = "Drifted"
+	// volumesUnknown means that the pod cannot be checked. Such a pod is not restarted.
+	volumesUnknown volumeStatus = "Unknown"
 )
 
-// podState is what is known of one pod.
+// podPhase is where a pod is in its lifecycle. It differs from Kubernetes' status.phase.
+type podPhase string
+
+const (
+	// podMissing means that the pod does not exist.
+	podMissing podPhase = "Missing"
+	// podTerminating means that the pod is being deleted, or has ended and will be replaced.
+	podTerminating podPhase = "Going"
+	// podNeverStarted means that none of the pod's containers has run.
+	podNeverStarted podPhase = "NeverStarted"
+	podReady        podPhase = "Ready"
+	// podUnready means that the pod has run and is not ready.
+	podUnready podPhase = "Unready"
+)
+
+// podState is a pod with the result of checking its volumes.
 type podState struct {
 	Pod
-	id    podvolumes.Identity
-	state comparison
-	life  life
-	// applied is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
-	applied templating.Applied
-	// drift lists the volumes that would differ in a new pod. desired is a hash of all volumes that a new pod would get, and
-	// mark is the hash that Sluice's webhook would write to the new pod's annotation sluice.dev/templated-volumes.
-	drift   []podvolumes.Difference
-	desired string
-	mark    string
-	// getsVolumes reports whether admission would add a volume to a new pod, or correct one of its mounts.
-	getsVolumes bool
-	// consent reports whether the user permits Sluice to restart the pod (see apiv1.AnnotationRollVolumes).
-	consent bool
-	// fault says why the state is unknown.
-	fault string
-	// overridden are the pod's volumes that are used instead of templated volumes of the same name.
-	overridden []podvolumes.Difference
+	id           podvolumes.Identity
+	volumeStatus volumeStatus
+	phase        podPhase
+	// ownerList is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
+	ownerList templating.Applied
+	// drift lists the volumes that would differ in a new pod.
+	drift []podvolumes.Difference
+	// desiredHash is a hash of the volumes that the webhook would add to a new pod.
+	desiredHash string
+	// webhookHash is the hash that the webhook would write to a new pod's annotation sluice.dev/templated-volumes.
+	webhookHash string
+	// needsWebhook reports whether the webhook would add a volume to a new pod, or correct one of its mounts.
+	needsWebhook bool
+	// restartAllowed reports whether the user permits Sluice to restart the pod (see apiv1.AnnotationRollVolumes).
+	restartAllowed bool
+	// unknownReason says why volumeStatus is volumesUnknown.
+	unknownReason string
+	// overridingVolumes are the pod's volumes that are used instead of templated volumes of the same name.
+	overridingVolumes []podvolumes.Difference
 }
 
-func (p *podState) owner() Owner { return Owner{Kind: p.applied.Kind, Name: p.applied.Name} }
+func (p *podState) owner() Owner { return Owner{Kind: p.ownerList.Kind, Name: p.ownerList.Name} }
 
-// marked reports whether Strimzi was asked to restart the pod.
-func (p *podState) marked() bool {
+// isMarkedForRestart reports whether Strimzi was asked to restart the pod.
+func (p *podState) isMarkedForRestart() bool {
 	return p.Live != nil && p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] == "true"
 }
 
-// outdated reports whether the pod differs from its entry in the StrimziPodSet, so that Strimzi will replace it.
-func (p *podState) outdated() bool {
+// differsFromPodSet reports whether the pod differs from its entry in the StrimziPodSet, so that Strimzi will replace it.
+func (p *podState) differsFromPodSet() bool {
 	return p.Live != nil && p.Entry != nil &&
 		p.Live.Annotations[apiv1.AnnotationRevision] != p.Entry.Annotations[apiv1.AnnotationRevision]
 }
 
-// stateOf compares a pod's volumes with the volumes that a replacement pod would get.
-func stateOf(c *Cluster, pod Pod) *podState {
-	v := &podState{Pod: pod, state: unknown, life: lifeOf(pod.Live)}
-	given, err := v.admittedVolumes(c)
+// newPodState compares a pod's volumes with the volumes that a replacement pod would get.
+func newPodState(c *Cluster, pod Pod) *podState {
+	state := &podState{Pod: pod, volumeStatus: volumesUnknown, phase: phaseOf(pod.Live)}
+	desiredVolumes, err := state.simulateAdmission(c)
 	switch {
 	case err != nil:
-		v.fault = err.Error()
+		state.unknownReason = err.Error()
 	case pod.Live == nil:
-		v.fault = "it does not exist"
+		state.unknownReason = "it does not exist"
 	default:
-		v.state = current
-		if v.drift = podvolumes.Differences(pod.Live, given); len(v.drift) > 0 {
-			v.state = drifted
+		state.volumeStatus = volumesCurrent
+		if state.drift = podvolumes.Differences(pod.Live, desiredVolumes); len(state.drift) > 0 {
+			state.volumeStatus = volumesDrifted
 		}
 	}
-	return v
+	return state
 }
 
-// admittedVolumes returns the volumes that admission would add to a new pod. It also fills in the fields of p that it
-// computes along the way.
-func (p *podState) admittedVolumes(c *Cluster) ([]corev1.Volume, error) {
+// simulateAdmission returns the volumes that the webhook would add to a new pod. It also sets the fields of p that it computes
+// along the way, such as id, ownerList and the hashes.
+func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 	if p.Entry == nil {
-		return nil, errEntry
+		return nil, errUnreadablePodSetEntry
 	}
 	var err error
 	if p.id, err = podvolumes.Identify(p.Entry); err != nil {
 		return nil, err
 	}
-	owners := c.of(p.id)
-	applied, err := owners.Applied(p.id)
+	owners := c.ownersOfPod(p.id)
+	ownerList, err := owners.Applied(p.id)
 	if errors.Is(err, podvolumes.ErrNoOwner) {
 		return nil, err
 	}
-	p.applied = applied
+	p.ownerList = ownerList
 	if err != nil {
 		return nil, err
 	}
-	p.consent = consent(c, p)
+	p.restartAllowed = isRestartAllowed(c, p)
 	plan, err := podvolumes.Decide(p.Entry, p.id, owners)
 	if err != nil {
 		return nil, err
 	}
 	if !c.ownersAreUnreconciled(p) {
-		if p.overridden, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
+		if p.overridingVolumes, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
 			return nil, err
 		}
 	}
 	if len(plan.Dangling) > 0 {
-		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s", mounts(plan.Dangling))
+		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s",
+			formatMounts(plan.Dangling))
 	}
-	p.mark, p.getsVolumes = plan.Hash, len(plan.Add)+len(plan.Outdated) > 0
-	p.desired, err = podvolumes.Hash(plan.Add)
+	p.webhookHash, p.needsWebhook = plan.Hash, len(plan.Add)+len(plan.Outdated) > 0
+	p.desiredHash, err = podvolumes.Hash(plan.Add)
 	return plan.Add, err
 }
 
-// lifeOf classifies a pod by its status.
-func lifeOf(pod *corev1.Pod) life {
+// phaseOf classifies a pod by its status.
+func phaseOf(pod *corev1.Pod) podPhase {
 	switch {
 	case pod == nil:
-		return missing
+		return podMissing
 	case pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
-		return terminating
+		return podTerminating
 	case conditions.PodReady(pod):
-		return ready
-	case pod.Status.Phase == corev1.PodPending || !everRan(pod.Status.ContainerStatuses):
-		return neverStarted
+		return podReady
+	case pod.Status.Phase == corev1.PodPending || !hasAnyContainerRun(pod.Status.ContainerStatuses):
+		return podNeverStarted
 	}
-	return unready
+	return podUnready
 }
 
-func everRan(containers []corev1.ContainerStatus) bool {
+func hasAnyContainerRun(containers []corev1.ContainerStatus) bool {
 	for i := range containers {
 		s := &containers[i]
 		if s.State.Running != nil || s.State.Terminated != nil || s.LastTerminationState.Terminated != nil || s.RestartCount > 0 {
@@ -158,7 +164,7 @@ func everRan(containers []corev1.ContainerStatus) bool {
 	return false
 }
 
-func mounts(all []podvolumes.Mount) string {
+func formatMounts(all []podvolumes.Mount) string {
 	texts := make([]string, 0, len(all))
 	for _, m := range all {
 		texts = append(texts, fmt.Sprint(m))
@@ -168,7 +174,7 @@ func mounts(all []podvolumes.Mount) string {
 
 // ownersAreUnreconciled reports whether Strimzi has yet to reconcile a pod's owners, so that the pod's entry in the
 // StrimziPodSet may be outdated.
-func (c *Cluster) ownersAreUnreconciled(v *podState) bool {
-	pool := c.Pools[v.id.Pool]
-	return isUnreconciled(c.main()) || pool != nil && isUnreconciled(pool)
+func (c *Cluster) ownersAreUnreconciled(pod *podState) bool {
+	pool := c.Pools[pod.id.Pool]
+	return isUnreconciled(c.clusterResource()) || pool != nil && isUnreconciled(pool)
 }

@@ -16,18 +16,19 @@ import (
 type Cluster struct {
 	// Component says which of the three kinds the cluster is, as a value such as apiv1.ComponentKafka.
 	Component string
-	// Owners are the cluster's resources, except for the pools. A nil field means that the resource does not exist.
+	// Owners has the cluster's Kafka, KafkaConnect or KafkaMirrorMaker2; the field is nil if that resource does not exist.
+	// Owners.Pool is not used, because a cluster can have several pools.
 	Owners podvolumes.Owners
 	// Pools of a Kafka, by name.
 	Pools map[string]*apiv1.KafkaNodePool
-	// Pods are the pods that the cluster's StrimziPodSets (pod sets) list.
+	// Pods are the pods that the cluster's StrimziPodSets list.
 	Pods []Pod
 	// AdmissionDisabled reports whether the namespace has the label that turns off Sluice's admission webhooks in an
 	// emergency.
 	AdmissionDisabled bool
 }
 
-// Pod is an entry of a pod set, with the pod that was created from it.
+// Pod is an entry of a StrimziPodSet, with the pod that was created from it.
 type Pod struct {
 	// Name is the name of both the entry and the pod.
 	Name string
@@ -35,19 +36,20 @@ type Pod struct {
 	Entry *corev1.Pod
 	// Live is the existing pod; nil if there is none.
 	Live *corev1.Pod
-	// Set is the name of the pod set.
+	// Set is the name of the StrimziPodSet.
 	Set string
-	// NameTaken reports that a pod of this name exists which was not created from the pod set.
+	// NameTaken reports that an unrelated pod, which was not created from the StrimziPodSet, has this name.
 	NameTaken bool
 }
 
-// Owner names a resource that holds a list of templated volumes.
+// Owner names a resource that can list templated volumes (volumes with per-node placeholders such as {nodeId}): a Kafka,
+// KafkaNodePool, KafkaConnect or KafkaMirrorMaker2.
 type Owner struct {
 	Kind, Name string
 }
 
-// main returns the cluster's Kafka, KafkaConnect or KafkaMirrorMaker2, or nil if that resource does not exist.
-func (c *Cluster) main() metav1.Object {
+// clusterResource returns the cluster's Kafka, KafkaConnect or KafkaMirrorMaker2, or nil if that resource does not exist.
+func (c *Cluster) clusterResource() metav1.Object {
 	switch {
 	case c.Component == apiv1.ComponentKafkaConnect && c.Owners.Connect != nil:
 		return c.Owners.Connect
@@ -67,13 +69,13 @@ func (c *Cluster) Object(o Owner) metav1.Object {
 		}
 		return nil
 	}
-	if m := c.main(); m != nil && m.GetName() == o.Name && c.mainKind() == o.Kind {
+	if m := c.clusterResource(); m != nil && m.GetName() == o.Name && c.clusterKind() == o.Kind {
 		return m
 	}
 	return nil
 }
 
-func (c *Cluster) mainKind() string {
+func (c *Cluster) clusterKind() string {
 	switch c.Component {
 	case apiv1.ComponentKafkaConnect:
 		return apiv1.KindKafkaConnect
@@ -86,8 +88,8 @@ func (c *Cluster) mainKind() string {
 // owners returns all resources that may have a list of templated volumes, in a fixed order.
 func (c *Cluster) owners() []Owner {
 	var out []Owner
-	if m := c.main(); m != nil {
-		out = append(out, Owner{Kind: c.mainKind(), Name: m.GetName()})
+	if m := c.clusterResource(); m != nil {
+		out = append(out, Owner{Kind: c.clusterKind(), Name: m.GetName()})
 	}
 	for _, name := range sortedKeys(c.Pools) {
 		out = append(out, Owner{Kind: apiv1.KindKafkaNodePool, Name: name})
@@ -95,8 +97,8 @@ func (c *Cluster) owners() []Owner {
 	return out
 }
 
-// of returns the owners of one pod.
-func (c *Cluster) of(id podvolumes.Identity) podvolumes.Owners {
+// ownersOfPod returns the owners of one pod.
+func (c *Cluster) ownersOfPod(id podvolumes.Identity) podvolumes.Owners {
 	owners := c.Owners
 	owners.Pool = c.Pools[id.Pool]
 	return owners

@@ -17,127 +17,133 @@ import (
 // ReasonVolumesRestartStopped is the reason of Events for an owner whose last restart did not help.
 const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 
-// stopped returns a warning if no pod of an owner is restarted, because its record is unreadable or a restart did not help.
-func stopped(o Owner, b *restartRecords) []Note {
-	if err := b.unreadable[o]; err != nil {
-		return []Note{note(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
+// stoppedRestartsWarnings returns a warning if restarts are stopped for an owner, because its record cannot be parsed or a
+// restart did not help.
+func stoppedRestartsWarnings(o Owner, records *restartRecords) []Note {
+	if err := records.parseErrors[o]; err != nil {
+		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
 	}
-	if len(b.failed[o]) == 0 {
+	if len(records.failedPods[o]) == 0 {
 		return nil
 	}
-	return []Note{note(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
+	return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
 		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the list or remove the annotation %s from this %s. %s",
-		names(b.failed[o]), apiv1.AnnotationVolumeRestarts, o.Kind, describe(b.failed[o][0].drift)))}
+		formatPodNames(records.failedPods[o]), apiv1.AnnotationVolumeRestarts, o.Kind,
+		describeDifferences(records.failedPods[o][0].drift)))}
 }
 
 // restartRecords are the records of a cluster's owners.
 type restartRecords struct {
 	owners []Owner
-	// before and after are the old and the new records.
-	before, after map[Owner]Record
-	// failed are the restarts that did not help, by their owner.
-	failed map[Owner][]*podState
-	// unreadable has the error of each owner whose record cannot be parsed. Such a record also stops restarts.
-	unreadable map[Owner]error
+	// stored has the records as they were read from the annotations, and updated has the records as they should be.
+	stored, updated map[Owner]Record
+	// failedPods are the pods whose restart did not help, by their owner.
+	failedPods map[Owner][]*podState
+	// parseErrors has the error of each owner whose record cannot be parsed. Such a record also stops restarts.
+	parseErrors map[Owner]error
 }
 
-// readRecords reads all records and removes the restarts that are over.
+// readRecords reads the records of all owners, and drops the attempts that need not be remembered.
 func readRecords(c *Cluster, states []*podState) *restartRecords {
-	b := &restartRecords{
-		owners: c.owners(), before: map[Owner]Record{}, after: map[Owner]Record{},
-		failed: map[Owner][]*podState{}, unreadable: map[Owner]error{},
+	records := &restartRecords{
+		owners: c.owners(), stored: map[Owner]Record{}, updated: map[Owner]Record{},
+		failedPods: map[Owner][]*podState{}, parseErrors: map[Owner]error{},
 	}
 	byName := make(map[string]*podState, len(states))
-	for _, v := range states {
-		byName[v.Name] = v
+	for _, pod := range states {
+		byName[pod.Name] = pod
 	}
-	for _, o := range b.owners {
+	for _, o := range records.owners {
 		record, err := parseRecord(c.Object(o).GetAnnotations()[apiv1.AnnotationVolumeRestarts])
 		if err != nil {
-			b.unreadable[o] = err
+			records.parseErrors[o] = err
 			continue
 		}
-		b.before[o], b.after[o] = record, Record{}
+		records.stored[o], records.updated[o] = record, Record{}
 		for _, name := range sortedKeys(record) {
-			attempt, v := record[name], byName[name]
-			if canForget(attempt, v, o) {
+			attempt, pod := record[name], byName[name]
+			if canForgetAttempt(attempt, pod, o) {
 				continue
 			}
-			b.after[o][name] = attempt
-			if attempt.failed(v) {
-				b.failed[o] = append(b.failed[o], v)
+			records.updated[o][name] = attempt
+			if attempt.hasFailed(pod) {
+				records.failedPods[o] = append(records.failedPods[o], pod)
 			}
 		}
 	}
-	return b
+	return records
 }
 
-// failed reports whether the restarted pod still lacks the desired volumes. The first restart does not count as failed if
-// the pod got an outdated list, so that the pod is restarted once more.
-func (a Attempt) failed(v *podState) bool {
-	return v.state == drifted && v.Live.UID != a.UID && (a.Again || !v.hasOlderList())
+// hasFailed reports whether the pod was replaced and still lacks the desired volumes. If the new pod got an outdated list of
+// volumes, a first restart does not count as failed, so that the pod is restarted once more.
+func (a Attempt) hasFailed(pod *podState) bool {
+	return pod.volumeStatus == volumesDrifted && pod.Live.UID != a.UID && (a.Again || !pod.gotOutdatedVolumeList())
 }
 
-// hasOlderList reports whether Sluice's webhook gave the pod the volumes of an older list, because it had not seen the latest
-// list yet. The hash that the webhook wrote to the pod then differs from the hash for the latest list. If another webhook
-// changed the volumes instead, the hashes are equal.
-func (p *podState) hasOlderList() bool {
-	noted := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
-	return noted != "" && noted != p.mark
+// gotOutdatedVolumeList reports whether Sluice's pod webhook created the pod's volumes from an outdated list, because it had
+// not seen the owner's latest change yet. The webhook annotates each pod with a hash of its templated volumes, so an outdated
+// list shows as a different hash. If another webhook changed the volumes afterward, the hash still matches, and the result is
+// false.
+func (p *podState) gotOutdatedVolumeList() bool {
+	hashOnPod := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
+	return hashOnPod != "" && hashOnPod != p.webhookHash
 }
 
-// canForget reports whether a restart can be removed from its record. That is the case if the pod is no longer in the cluster,
-// has the desired volumes or has another owner, or if the pod was replaced and the desired volumes have changed since the
-// restart. A restart is kept while the pod's volumes cannot be checked.
-func canForget(a Attempt, v *podState, o Owner) bool {
+// canForgetAttempt reports whether a restart can be removed from the record of owner o. That is so in these cases:
+//   - The pod is no longer in the cluster.
+//   - The pod has the desired volumes, or has another owner.
+//   - The pod was replaced, and the desired volumes have changed since the restart.
+//
+// A restart is kept while the pod's volumes cannot be checked.
+func canForgetAttempt(attempt Attempt, pod *podState, o Owner) bool {
 	switch {
-	case v == nil:
+	case pod == nil:
 		return true // the node is gone
-	case v.state == unknown:
+	case pod.volumeStatus == volumesUnknown:
 		return false
-	case v.state == current || v.owner() != o:
+	case pod.volumeStatus == volumesCurrent || pod.owner() != o:
 		return true
 	}
-	return v.Live.UID != a.UID && v.desired != a.Desired
+	return pod.Live.UID != attempt.UID && pod.desiredHash != attempt.Desired
 }
 
-// stopped reports whether no pod may be restarted for an owner.
-func (r *restartRecords) stopped(o Owner) bool {
-	return r.unreadable[o] != nil || len(r.failed[o]) > 0
+// areRestartsStopped reports whether no pod may be restarted for an owner.
+func (r *restartRecords) areRestartsStopped(o Owner) bool {
+	return r.parseErrors[o] != nil || len(r.failedPods[o]) > 0
 }
 
-// underWay returns the name of a pod that is being restarted and has not been replaced yet.
-func (r *restartRecords) underWay(states []*podState) string {
-	for _, v := range states {
-		if v.life != missing && v.life != terminating {
+// podBeingReplaced returns the name of a pod that Sluice restarted and that is still terminating or missing, or "".
+func (r *restartRecords) podBeingReplaced(states []*podState) string {
+	for _, pod := range states {
+		if pod.phase != podMissing && pod.phase != podTerminating {
 			continue
 		}
 		for _, o := range r.owners {
-			if _, ok := r.after[o][v.Name]; ok {
-				return v.Name
+			if _, ok := r.updated[o][pod.Name]; ok {
+				return pod.Name
 			}
 		}
 	}
 	return ""
 }
 
-// begin records the restart of a pod.
-func (r *restartRecords) begin(v *podState) {
-	_, again := r.after[v.owner()][v.Name]
-	r.after[v.owner()][v.Name] = Attempt{UID: v.Live.UID, Desired: v.desired, Again: again}
+// recordRestart records the restart of a pod.
+func (r *restartRecords) recordRestart(pod *podState) {
+	_, again := r.updated[pod.owner()][pod.Name]
+	r.updated[pod.owner()][pod.Name] = Attempt{UID: pod.Live.UID, Desired: pod.desiredHash, Again: again}
 }
 
-func (r *restartRecords) changes() []OwnerRecord {
+func (r *restartRecords) changedRecords() []OwnerRecord {
 	var out []OwnerRecord
 	for _, o := range r.owners {
-		if r.unreadable[o] == nil && !maps.Equal(r.before[o], r.after[o]) {
-			out = append(out, OwnerRecord{Owner: o, Record: r.after[o]})
+		if r.parseErrors[o] == nil && !maps.Equal(r.stored[o], r.updated[o]) {
+			out = append(out, OwnerRecord{Owner: o, Record: r.updated[o]})
 		}
 	}
 	return out
 }
 
-// Attempt is the restart of a pod for its templated volumes.
+// Attempt is one restart of a pod, made so that the pod gets its templated volumes.
 type Attempt struct {
 	// UID of the pod before the restart.
 	UID types.UID `json:"uid"`

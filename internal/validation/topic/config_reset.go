@@ -9,18 +9,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var optionReset = rule.Rule[input]{
+var unlistedConfigReset = rule.Rule[input]{
 	Name: "topic-option-reset",
 	Summary: "An update removes a topic config from `sluice.dev/unmanaged-config` or `sluice.dev/kept-config` without adding it to `spec.config`. The " +
 		"config is then reset in Kafka, which can delete records.",
 	Needs: rule.NeedsOldObject,
-	Check: checkOptionReset,
+	Check: checkUnlistedConfigReset,
 }
 
-// checkOptionReset warns if an update removes a config from sluice.dev/unmanaged-config or sluice.dev/kept-config without
-// adding it to spec.config. These annotations list the configs that Sluice leaves unchanged in Kafka, so the config is then
-// reset. The rule does not refuse, because this is also how users reset a config on purpose.
-func checkOptionReset(in input) []rule.Finding {
+// checkUnlistedConfigReset warns if an update removes a config from sluice.dev/unmanaged-config or sluice.dev/kept-config
+// without adding it to spec.config. These annotations list the configs that Sluice leaves unchanged in Kafka. Once a config is
+// neither listed nor in the spec, Sluice resets it. The rule does not refuse, because this is also how users reset a config on
+// purpose.
+func checkUnlistedConfigReset(in input) []rule.Finding {
 	if in.old == nil || !in.topic.Managed() {
 		return nil
 	}

@@ -46,7 +46,7 @@ func idOf(p *Pod) (n int64) {
 	return n
 }
 
-func TestEachPodIsRestartedOnceAndThenNothingIsWritten(t *testing.T) {
+func TestPodsWithOutdatedVolumesAreRestartedAtMostOnceEach(t *testing.T) {
 	helps := func(name string) string { return "creds-" + name[len("c-brokers-"):] }
 	tests := map[string]struct {
 		pods  []Pod
@@ -56,19 +56,19 @@ func TestEachPodIsRestartedOnceAndThenNothingIsWritten(t *testing.T) {
 		wantRecord bool
 	}{
 		"all of them": {
-			[]Pod{wrong(0), wrong(1), wrong(2)}, helps, map[string]int{"c-brokers-0": 1, "c-brokers-1": 1, "c-brokers-2": 1}, false,
+			[]Pod{driftedPod(0), driftedPod(1), driftedPod(2)}, helps, map[string]int{"c-brokers-0": 1, "c-brokers-1": 1, "c-brokers-2": 1}, false,
 		},
 		"two that hang": {
-			[]Pod{wrong(0), wrong(1, hangs), wrong(2, hangs)}, helps, map[string]int{"c-brokers-0": 1, "c-brokers-1": 1, "c-brokers-2": 1}, false,
+			[]Pod{driftedPod(0), driftedPod(1, hangs), driftedPod(2, hangs)}, helps, map[string]int{"c-brokers-0": 1, "c-brokers-1": 1, "c-brokers-2": 1}, false,
 		},
 		"none": {
-			[]Pod{right(0), right(1)}, helps, map[string]int{}, false,
+			[]Pod{upToDatePod(0), upToDatePod(1)}, helps, map[string]int{}, false,
 		},
 		"the first, for nothing": {
-			[]Pod{wrong(0), wrong(1)}, func(string) string { return "old" }, map[string]int{"c-brokers-0": 1}, true,
+			[]Pod{driftedPod(0), driftedPod(1)}, func(string) string { return "old" }, map[string]int{"c-brokers-0": 1}, true,
 		},
 		"the second, for nothing": {
-			[]Pod{wrong(0), wrong(1), wrong(2)}, func(name string) string {
+			[]Pod{driftedPod(0), driftedPod(1), driftedPod(2)}, func(name string) string {
 				if name == "c-brokers-1" {
 					return "old"
 				}
@@ -129,7 +129,7 @@ func TestPodThatGotAnOutdatedVolumeListIsRestartedOnceMore(t *testing.T) {
 		"the webhook is late forever": {1000, map[string]int{"c-brokers-0": 2, "c-brokers-1": 1}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &creator{cluster: cluster(wrong(0), wrong(1, hangs), wrong(2)), made: map[string]int{}}
+			s := &creator{cluster: cluster(driftedPod(0), driftedPod(1, hangs), driftedPod(2)), made: map[string]int{}}
 			s.late(tc.late)
 			var last Decision
 			for range 50 {
