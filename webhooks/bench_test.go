@@ -36,8 +36,8 @@ const (
 // body of its answer, over the manager's kind of cache with 10,000 topics in it.
 func BenchmarkHandlers(b *testing.B) {
 	s := newCacheSource(informed(b))
-	topics := newReviewer(&handler{answers: silent(apiv1.KindKafkaTopic), validator: validator{source: s}})
-	kafkas := newReviewer(&handler{answers: silent(apiv1.KindKafka), validator: validator{source: s}})
+	topics := newReviewHandler(&handler{responder: silent(apiv1.KindKafkaTopic), validator: validator{source: s}})
+	kafkas := newReviewHandler(&handler{responder: silent(apiv1.KindKafka), validator: validator{source: s}})
 	bare := &webhook.Admission{Handler: admission.HandlerFunc(func(context.Context, admission.Request) admission.Response { return admission.Allowed("") })}
 	topic, kafka := workload.Topic(benchCluster, benchTopics/2), workload.Kafka(benchCluster)
 	for _, bm := range []struct {

@@ -24,11 +24,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// Validation rules often need other objects than the one being admitted, such as the Kafka and the other node pools of a
+// KafkaNodePool. This file looks up these related objects in the manager's cache.
+
 // Indexes of the cache, so that a lookup does not read all objects.
 const (
-	indexTopicMetric = "admission.topicMetric"
-	indexPoolCluster = "admission.poolCluster"
-	indexPoolPods    = "admission.poolPods"
+	indexTopicMetricName = "admission.topicMetric"
+	indexPoolCluster     = "admission.poolCluster"
+	indexPoolPodPrefix   = "admission.poolPods"
 )
 
 func poolClusterKeys(obj client.Object) []string {
@@ -38,25 +41,25 @@ func poolClusterKeys(obj client.Object) []string {
 	return nil
 }
 
-func poolPodKeys(obj client.Object) []string {
+func poolPodPrefixKeys(obj client.Object) []string {
 	if pool, ok := obj.(*apiv1.KafkaNodePool); ok && nodepool.PodPrefix(pool) != "" {
 		return []string{nodepool.PodPrefix(pool)}
 	}
 	return nil
 }
 
-// shared is the option to read objects from the cache without copying them. This is safe, because the rules never change their input.
-const shared = client.UnsafeDisableDeepCopyOption(true)
+// withoutCopying makes the cache return objects without a deep copy. This is safe, because the rules never change their input.
+const withoutCopying = client.UnsafeDisableDeepCopyOption(true)
 
-// withConfigMaps reads from the manager's cache, but reads ConfigMaps through a separate reader, because the cache keeps
-// ConfigMaps without their data, to save memory.
-type withConfigMaps struct {
+// cacheWithConfigMapData reads from the manager's cache, except for ConfigMaps. Those come from a separate reader, because the
+// cache drops their data to save memory.
+type cacheWithConfigMapData struct {
 	client.Reader
 	configMaps client.Reader
 }
 
 // Get implements client.Reader.
-func (r withConfigMaps) Get(ctx context.Context, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
+func (r cacheWithConfigMapData) Get(ctx context.Context, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
 	if _, ok := obj.(*corev1.ConfigMap); ok {
 		return r.configMaps.Get(ctx, key, obj, opts...)
 	}
@@ -65,27 +68,28 @@ func (r withConfigMaps) Get(ctx context.Context, key client.ObjectKey, obj clien
 
 // cacheSource finds the related objects of validated objects in the manager's cache.
 type cacheSource struct {
-	reader   client.Reader
-	clusters []Cluster
+	reader client.Reader
+	// externalClusters are the Kafka clusters that have no Kafka resource, but whose topics Sluice is configured to manage.
+	externalClusters []Cluster
+	// policies are the organization's own rules for topics.
 	policies policy.Set
-	// budgets is nil if no policy has a partition budget.
-	budgets *budgets
-	// decodedFacts caches the decoded facts of recently used clusters. The facts are the observed state of a Kafka cluster,
-	// which the operator publishes in a ConfigMap. The key is that ConfigMap's factsVersion, and the value is a *facts.Cluster.
-	// For 200 brokers, decoding the facts would take longer than the rest of a request.
-	decodedFacts *lru.Cache
+	// budgets counts the partitions in each namespace. It is nil if no policy limits that number.
+	budgets *budgetTracker
+	// decodedStates caches the results of readObservedState, because for 200 brokers, decoding would take longer than the rest
+	// of a request. The key is a configMapVersion, and the value is a *facts.Cluster.
+	decodedStates *lru.Cache
 }
 
-type factsVersion struct {
+type configMapVersion struct {
 	uid             types.UID
 	resourceVersion string
 }
 
-// maxDecodedFacts is the number of entries in decodedFacts. It is small, because one ConfigMap can hold a megabyte.
-const maxDecodedFacts = 8
+// maxDecodedStates is the number of entries in decodedStates. It is small, because one ConfigMap can hold a megabyte.
+const maxDecodedStates = 8
 
 func newCacheSource(reader client.Reader) cacheSource {
-	return cacheSource{reader: reader, decodedFacts: lru.New(maxDecodedFacts)}
+	return cacheSource{reader: reader, decodedStates: lru.New(maxDecodedStates)}
 }
 
 var _ validation.Source = cacheSource{}
@@ -100,14 +104,15 @@ func (s cacheSource) Connect(ctx context.Context, namespace, name string) (*apiv
 	return get[apiv1.KafkaConnect](ctx, s.reader, namespace, name)
 }
 
-// Clusters implements validation.Source.
+// Clusters implements validation.Source. If the object's label strimzi.io/cluster names no Kafka, it returns the cluster names
+// that the user may have meant.
 func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]string, error) {
 	namespace := object.GetNamespace()
 	if kafka, err := s.Kafka(ctx, namespace, object.GetLabels()[apiv1.LabelCluster]); err != nil || kafka != nil {
 		return nil, err
 	}
 	var list apiv1.KafkaList
-	if err := s.reader.List(ctx, &list, client.InNamespace(namespace), shared); err != nil && !meta.IsNoMatchError(err) {
+	if err := s.reader.List(ctx, &list, client.InNamespace(namespace), withoutCopying); err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("looking up Kafkas in namespace %s: %w", namespace, err)
 	}
 	var names []string
@@ -115,7 +120,7 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 		names = append(names, list.Items[i].Name)
 	}
 	if _, ok := object.(*apiv1.KafkaTopic); ok {
-		for _, c := range s.clusters {
+		for _, c := range s.externalClusters {
 			if slices.Contains(c.Namespaces, namespace) {
 				names = append(names, c.Name)
 			}
@@ -124,30 +129,31 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 	return names, nil
 }
 
-// Cluster implements validation.Source. The list of pools counts as complete only once the operator has reconciled the Kafka
-// (rule.Settled), because until then more pools may still be applied.
+// Cluster implements validation.Source. It returns the node pools and the observed state of a Kafka. The list of pools counts
+// as complete only once the operator has reconciled the Kafka (rule.Settled), because until then the user may still be applying
+// more pools.
 func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
-	pools, err := s.pools(ctx, namespace, indexPoolCluster, name)
+	pools, err := s.listPoolsByIndex(ctx, namespace, indexPoolCluster, name)
 	if err != nil {
 		return rule.Related{}, err
 	}
-	observed, err := s.observed(ctx, namespace, name)
+	observed, err := s.readObservedState(ctx, namespace, name)
 	return rule.Related{Pools: pools, AllPools: rule.Settled(kafka), Observed: observed}, err
 }
 
 // Pools implements validation.Source.
 func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error) {
-	pools, err = s.pools(ctx, kafka.Namespace, indexPoolCluster, kafka.Name)
+	pools, err = s.listPoolsByIndex(ctx, kafka.Namespace, indexPoolCluster, kafka.Name)
 	return pools, rule.Settled(kafka), err
 }
 
-// Topics implements validation.Source. An external cluster may have topics from several
-// namespaces.
+// Topics implements validation.Source. It returns the policies, and the KafkaTopics whose topic names equal that of t or
+// collide with it in Kafka's metrics. For an external cluster, it searches all namespaces of that cluster.
 func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	related := rule.Related{Policies: s.policies}
 	if s.budgets != nil {
 		var err error
-		if related.BudgetUsed, err = s.budgets.usedIn(ctx, t.Namespace); err != nil {
+		if related.BudgetUsed, err = s.budgets.usageIn(ctx, t.Namespace); err != nil {
 			return related, err
 		}
 	}
@@ -155,11 +161,11 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 	if cluster == "" {
 		return related, nil
 	}
-	if c := s.external(t.Namespace, cluster); c != nil {
+	if c := s.externalCluster(t.Namespace, cluster); c != nil {
 		related.External, related.ReplicasEngine, related.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 	}
 	for _, namespace := range namespaces {
-		others, err := topicsWithMetricName(ctx, s.reader, namespace, t)
+		others, err := collidingTopics(ctx, s.reader, namespace, t)
 		if err != nil {
 			return related, fmt.Errorf("looking up other topics in namespace %s: %w", namespace, err)
 		}
@@ -168,10 +174,10 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 	return related, nil
 }
 
-// external returns the external cluster with this name that serves the namespace, or nil if there is none.
-func (s cacheSource) external(namespace, name string) *Cluster {
-	for i := range s.clusters {
-		if c := &s.clusters[i]; c.Name == name && slices.Contains(c.Namespaces, namespace) {
+// externalCluster returns the external cluster with this name that serves the namespace, or nil if there is none.
+func (s cacheSource) externalCluster(namespace, name string) *Cluster {
+	for i := range s.externalClusters {
+		if c := &s.externalClusters[i]; c.Name == name && slices.Contains(c.Namespaces, namespace) {
 			return c
 		}
 	}
@@ -180,12 +186,12 @@ func (s cacheSource) external(namespace, name string) *Cluster {
 
 // AllTopics implements validation.Source.
 func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
-	if s.external(kafka.Namespace, kafka.Name) != nil {
+	if s.externalCluster(kafka.Namespace, kafka.Name) != nil {
 		return nil, nil
 	}
 	var list apiv1.KafkaTopicList
 	// The list selects by label in all namespaces, and is filtered below. The cache has no index of topics by namespace.
-	err := s.reader.List(ctx, &list, client.MatchingLabels{apiv1.LabelCluster: kafka.Name}, shared)
+	err := s.reader.List(ctx, &list, client.MatchingLabels{apiv1.LabelCluster: kafka.Name}, withoutCopying)
 	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("looking up the topics in namespace %s: %w", kafka.Namespace, err)
 	}
@@ -194,10 +200,10 @@ func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1
 
 // PoolsWithPodNames implements validation.Source.
 func (s cacheSource) PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error) {
-	return s.pools(ctx, pool.Namespace, indexPoolPods, nodepool.PodPrefix(pool))
+	return s.listPoolsByIndex(ctx, pool.Namespace, indexPoolPodPrefix, nodepool.PodPrefix(pool))
 }
 
-// Template implements validation.Source.
+// Template implements validation.Source. It returns the named KafkaRebalance if that is a template for other rebalances.
 func (s cacheSource) Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
 	template, err = get[apiv1.KafkaRebalance](ctx, s.reader, namespace, name)
 	if template == nil || !template.IsTemplate() {
@@ -206,23 +212,24 @@ func (s cacheSource) Template(ctx context.Context, namespace, name string) (temp
 	return template, true, nil
 }
 
-func (s cacheSource) pools(ctx context.Context, namespace, index, value string) ([]apiv1.KafkaNodePool, error) {
+func (s cacheSource) listPoolsByIndex(ctx context.Context, namespace, index, value string) ([]apiv1.KafkaNodePool, error) {
 	var list apiv1.KafkaNodePoolList
-	err := s.reader.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{index: value}, shared)
+	err := s.reader.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{index: value}, withoutCopying)
 	if err != nil {
 		return nil, fmt.Errorf("looking up node pools in namespace %s: %w", namespace, err)
 	}
 	return list.Items, nil
 }
 
-// observed returns the facts that the operator published about a cluster, or nil if they are missing or cannot be decoded.
-func (s cacheSource) observed(ctx context.Context, namespace, cluster string) (*facts.Cluster, error) {
+// readObservedState returns the observed state of a Kafka cluster, such as its brokers, which the operator publishes in a
+// ConfigMap (see package facts). It returns nil if the ConfigMap is missing or cannot be decoded.
+func (s cacheSource) readObservedState(ctx context.Context, namespace, cluster string) (*facts.Cluster, error) {
 	cm, err := get[corev1.ConfigMap](ctx, s.reader, namespace, facts.Name(cluster))
 	if err != nil || cm == nil {
 		return nil, err
 	}
-	version := factsVersion{cm.UID, cm.ResourceVersion}
-	if decoded, found := s.decodedFacts.Get(version); found {
+	version := configMapVersion{cm.UID, cm.ResourceVersion}
+	if decoded, found := s.decodedStates.Get(version); found {
 		return decoded.(*facts.Cluster), nil
 	}
 	observed, err := facts.Decode(cm)
@@ -230,7 +237,7 @@ func (s cacheSource) observed(ctx context.Context, namespace, cluster string) (*
 		log.FromContext(ctx).Error(err, "Ignoring the published state of a cluster", "namespace", namespace, "cluster", cluster)
 		return nil, nil
 	}
-	s.decodedFacts.Add(version, &observed)
+	s.decodedStates.Add(version, &observed)
 	return &observed, nil
 }
 
@@ -240,7 +247,7 @@ func get[T any, P interface {
 	client.Object
 }](ctx context.Context, reader client.Reader, namespace, name string) (P, error) {
 	obj := P(new(T))
-	err := reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, obj, shared)
+	err := reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, obj, withoutCopying)
 	switch {
 	case apierrors.IsNotFound(err), meta.IsNoMatchError(err): // a kind that is not installed has no objects
 		return nil, nil

@@ -12,9 +12,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// options returns the rule options for an object. cert-manager may be installed at any time, so options asks the API server
-// whenever a Kafka needs certificates. If that query fails, the rules assume that cert-manager is installed.
-func (v validator) options(ctx context.Context, object validation.Object) rule.Options {
+// ruleOptionsFor returns the options with which the validation rules check an object. If the object is a Kafka that needs
+// certificates, the options say whether cert-manager is missing. cert-manager may be installed at any time, so the API server
+// is asked for each such request. If that query fails, the rules assume that cert-manager is installed.
+func (v validator) ruleOptionsFor(ctx context.Context, object validation.Object) rule.Options {
 	opts := v.opts
 	k, ok := object.(*apiv1.Kafka)
 	if !ok || opts.NoCertificates != "" || !kafka.NeedsCertificates(k) {

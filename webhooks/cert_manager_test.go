@@ -52,7 +52,7 @@ func TestTLSListenerIsRefusedOnlyIfCertificatesAreKnownToBeUnavailable(t *testin
 			if tc.disabled {
 				v.opts.NoCertificates = rule.CertificatesDisabled
 			}
-			result, err := v.change(t.Context(), tc.kafka, nil)
+			result, err := v.validateChange(t.Context(), tc.kafka, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -36,7 +36,7 @@ func published(t *testing.T) *corev1.ConfigMap {
 	return cm
 }
 
-func TestValidationReadsAKafkasObservedBrokerStateFromAConfigMapInItsNamespace(t *testing.T) {
+func TestValidationReadsBrokerStateFromAConfigMapInTheKafkasNamespace(t *testing.T) {
 	t.Parallel()
 	broken := published(t)
 	broken.Data[facts.Key] = "{}"
@@ -78,7 +78,7 @@ func TestValidationReadsAKafkasObservedBrokerStateFromAConfigMapInItsNamespace(t
 	}
 }
 
-func TestObservedStateOfAKafkaThatSluiceNoLongerRunsIsIgnored(t *testing.T) {
+func TestValidationIgnoresStoredBrokerStateAfterSluiceStopsRunningTheCluster(t *testing.T) {
 	t.Parallel()
 	left := runningKafka()
 	left.Annotations = nil
@@ -90,7 +90,7 @@ func TestObservedStateOfAKafkaThatSluiceNoLongerRunsIsIgnored(t *testing.T) {
 	}
 }
 
-func TestPoolDeletionReadsTheKafkaFromTheAPIServerInsteadOfTheCache(t *testing.T) {
+func TestNodePoolDeletionIsValidatedAgainstTheUncachedKafkaResource(t *testing.T) {
 	t.Parallel()
 	brokers := nodePool(1, apiv1.RoleBroker)
 	brokers.TypeMeta = metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool}
@@ -121,7 +121,7 @@ func TestPoolDeletionReadsTheKafkaFromTheAPIServerInsteadOfTheCache(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := &handler{answers: silent(apiv1.KindKafkaNodePool), validator: validator{source: tc.cache, live: tc.live.reader}}
+			h := &handler{responder: silent(apiv1.KindKafkaNodePool), validator: validator{source: tc.cache, apiServer: tc.live.reader}}
 			resp := h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
 				Namespace: "kafka", Name: "brokers", Operation: admissionv1.Delete, OldObject: raw(t, brokers),
 			}})
@@ -136,10 +136,10 @@ type answering func() admission.Response
 
 func (f answering) Handle(context.Context, admission.Request) admission.Response { return f() }
 
-func TestRequestsAreCountedByOperationAndVerdict(t *testing.T) {
+func TestMetricsCountAdmissionRequestsByOperationAndVerdict(t *testing.T) {
 	t.Parallel()
 	refusedWith := func(code int32) answering {
-		return func() admission.Response { return denied(metav1.Status{Code: code}) }
+		return func() admission.Response { return refuseWithStatus(metav1.Status{Code: code}) }
 	}
 	for name, tc := range map[string]struct {
 		operation           admissionv1.Operation
@@ -159,7 +159,7 @@ func TestRequestsAreCountedByOperationAndVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			reg := prometheus.NewRegistry()
-			h := &measured{kind: "Kafka", clock: clock.RealClock{}, metrics: metrics.NewAdmission(reg), next: tc.next}
+			h := &metricsHandler{kind: "Kafka", clock: clock.RealClock{}, metrics: metrics.NewAdmission(reg), next: tc.next}
 			func() {
 				defer func() { _ = recover() }()
 				h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: tc.operation, SubResource: tc.subresource}})
@@ -188,11 +188,11 @@ func labelsOf(m *dto.Metric) string {
 	return text
 }
 
-func TestRefusalsAreCountedByRule(t *testing.T) {
+func TestMetricsCountEachValidationRuleThatRefusesARequest(t *testing.T) {
 	t.Parallel()
 	var got []string
-	a := answers{kind: apiv1.KindKafkaNodePool, refused: func(kind, rule string) { got = append(got, kind+"/"+rule) }}
-	a.answer(admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Create}}, "brokers", validation.Validate(nodePool(-1), nil, rule.Related{}, rule.Options{}))
+	a := responder{kind: apiv1.KindKafkaNodePool, countRefusal: func(kind, rule string) { got = append(got, kind+"/"+rule) }}
+	a.respond(admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Create}}, "brokers", validation.Validate(nodePool(-1), nil, rule.Related{}, rule.Options{}))
 	if len(got) != 2 || got[0] != "KafkaNodePool/pool-replicas-negative" || got[1] != "KafkaNodePool/pool-role-missing" {
 		t.Errorf("got %q", got)
 	}
@@ -217,7 +217,7 @@ func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, pool("shop", "eu-brokers"))
-			result, err := (validator{source: s}).change(t.Context(), tc.pool, nil)
+			result, err := (validator{source: s}).validateChange(t.Context(), tc.pool, nil)
 			if err != nil || len(result.Refusals) != tc.want {
 				t.Errorf("got %v, %v, want %d refusals", result.Errors(), err, tc.want)
 			}
@@ -225,7 +225,7 @@ func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestObservedStateOfAStrimziClusterIsIgnoredOnceExpiredOrNoLongerMonitored(t *testing.T) {
+func TestValidationUsesBrokerStateOfAStrimziClusterOnlyWhileItIsKeptUpToDate(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		annotation string
@@ -250,12 +250,12 @@ func TestObservedStateOfAStrimziClusterIsIgnoredOnceExpiredOrNoLongerMonitored(t
 	}
 }
 
-func TestObservedClusterStateIsDecodedAgainWhenItsConfigMapChanges(t *testing.T) {
+func TestCachedBrokerStateIsRefreshedWhenItsConfigMapChanges(t *testing.T) {
 	t.Parallel()
 	cm := published(t)
 	s := cached(t, interceptor.Funcs{}, cm, runningKafka())
 	for brokers := 1; brokers <= 2; brokers++ {
-		if got, err := s.observed(t.Context(), "kafka", "my-cluster"); err != nil || len(got.Brokers) != brokers {
+		if got, err := s.readObservedState(t.Context(), "kafka", "my-cluster"); err != nil || len(got.Brokers) != brokers {
 			t.Fatalf("want %d brokers: %+v, %v", brokers, got, err)
 		}
 		cm.Data[facts.Key] = `{"observedAt": "2026-01-01T00:00:00Z", "brokers": [{"id": 0}, {"id": 1}]}`

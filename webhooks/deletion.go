@@ -21,28 +21,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// deletion answers a request to delete an object. If the related objects cannot be read, the deletion of a node pool is
-// refused, and other deletions are accepted with a warning. This matches the failurePolicy in the Helm chart, which applies
-// while Sluice is down. A Kafka or a topic with sluice.dev/deletion-policy: protect is checked without related objects, so its
-// deletion is refused even then.
-func (h *handler) deletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
-	object, err := h.deletedObject(raw)
+// This file validates deletions. A Kafka or a KafkaTopic is protected if it has the annotation sluice.dev/deletion-policy:
+// protect. Deleting another object, such as a node pool, a PVC or a namespace, can destroy protected data too. So the rules
+// also need the related objects, such as the Kafka of a node pool and its topics.
+
+// handleDeletion answers a request to delete an object.
+//
+// If the related objects cannot be read, the deletion of a node pool is refused, and other deletions are accepted with a
+// warning. This matches the failurePolicy in the Helm chart, which applies while Sluice is down. The deletion of a protected
+// Kafka or KafkaTopic is refused even then, because that check needs no related objects.
+func (h *handler) handleDeletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
+	object, err := h.decodeDeletedObject(raw)
 	if err != nil {
 		return admission.Allowed("") // an object that cannot be decoded must remain deletable
 	}
-	result, err := h.validator.deletion(ctx, object)
+	result, err := h.validator.validateDeletion(ctx, object)
 	switch {
 	case err == nil:
-		return h.answer(req, object.GetName(), result)
+		return h.respond(req, object.GetName(), result)
 	case h.kind == apiv1.KindKafkaNodePool:
-		return h.unavailable(object.GetName(), err)
+		return h.refuseAsUnavailable(object.GetName(), err)
 	}
-	return h.unchecked(req, object.GetName(), "metadata.name", "Sluice could not check whether this deletes protected data: "+err.Error())
+	return h.allowUnchecked(req, object.GetName(), "metadata.name",
+		"Sluice could not check whether this deletes protected data: "+err.Error())
 }
 
-// deletedObject decodes the object of a deletion request. For built-in Kubernetes kinds, it decodes only the metadata. If the
-// spec of a Kafka or a topic cannot be decoded, its metadata still says whether it is protected.
-func (h *handler) deletedObject(raw []byte) (validation.Object, error) {
+// decodeDeletedObject decodes the object of a deletion request. For built-in Kubernetes kinds, it decodes only the metadata. It
+// also falls back to the metadata if the spec of a Kafka or a KafkaTopic cannot be decoded, because the metadata says whether
+// the object is protected.
+func (h *handler) decodeDeletedObject(raw []byte) (validation.Object, error) {
 	object := validation.NewObject(h.kind)
 	if object != nil && h.decode(raw, object) == nil {
 		return object, nil
@@ -58,19 +65,19 @@ func (h *handler) deletedObject(raw []byte) (validation.Object, error) {
 	return metadata, err
 }
 
-// deletion validates the deletion of an object. An error means that a related object could not be read.
-func (v validator) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
+// validateDeletion validates the deletion of an object. An error means that a related object could not be read.
+func (v validator) validateDeletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
 		// Helm deletes the node pools right after their Kafka, and does not retry a refused deletion. The cache may not have
-		// seen the Kafka's deletion yet, so clusterAndTopics reads the Kafka from the API server.
-		return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.clusterAndTopics(ctx, o) })
+		// seen the Kafka's deletion yet, so relatedToPool reads the Kafka from the API server.
+		return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.relatedToPool(ctx, o) })
 	case *apiv1.Kafka:
 		if !protection.Protected(o) {
-			return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.poolsAndTopics(ctx, o) })
+			return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.relatedToKafka(ctx, o) })
 		}
 	case *apiv1.KafkaTopic:
-		if !o.Protected() { // another resource may protect its topic
+		if !o.Protected() { // another KafkaTopic for the same topic in Kafka may be protected
 			related, err := validation.FindRelated(ctx, v.source, o, nil)
 			return validation.ValidateDeletion(o, related), err
 		}
@@ -83,16 +90,16 @@ func (v validator) deletion(ctx context.Context, object validation.Object) (rule
 
 // How long the deletion of a Kafka or a node pool waits before it is refused, and how often it is checked.
 const (
-	deletionTimeout  = time.Second
-	deletionInterval = 200 * time.Millisecond
+	deletionRetryTimeout  = time.Second
+	deletionRetryInterval = 200 * time.Millisecond
 )
 
-// validateDeletionWithRetry validates a deletion, and retries for up to deletionTimeout before it refuses. This helps tools that
-// delete or change the related objects at the same time.
+// validateDeletionWithRetry validates a deletion, and retries for up to deletionRetryTimeout before it refuses. This helps
+// tools that delete or change the related objects at the same time.
 func validateDeletionWithRetry(ctx context.Context, object validation.Object, findRelated func() (rule.Related, error)) (rule.Result, error) {
 	var result rule.Result
 	// findRelated uses the request's context instead of the poll's, so a slow response from the API server is still used.
-	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(ctx, deletionRetryInterval, deletionRetryTimeout, true, func(context.Context) (bool, error) {
 		related, err := findRelated()
 		if err != nil {
 			return false, err
@@ -106,18 +113,18 @@ func validateDeletionWithRetry(ctx context.Context, object validation.Object, fi
 	return result, err
 }
 
-// liveKafka wraps a validation.Source, and reads Kafkas from the API server instead of the cache.
-type liveKafka struct {
+// uncachedKafkaSource wraps a validation.Source, and reads Kafkas from the API server instead of the cache.
+type uncachedKafkaSource struct {
 	validation.Source
-	live client.Reader
+	apiServer client.Reader
 }
 
 // Kafka implements validation.Source.
-func (s liveKafka) Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error) {
-	return get[apiv1.Kafka](ctx, s.live, namespace, name)
+func (s uncachedKafkaSource) Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error) {
+	return get[apiv1.Kafka](ctx, s.apiServer, namespace, name)
 }
 
-func (v validator) poolsAndTopics(ctx context.Context, kafka *apiv1.Kafka) (related rule.Related, err error) {
+func (v validator) relatedToKafka(ctx context.Context, kafka *apiv1.Kafka) (related rule.Related, err error) {
 	if related.Pools, _, err = v.source.Pools(ctx, kafka); err != nil {
 		return related, err
 	}
@@ -126,8 +133,8 @@ func (v validator) poolsAndTopics(ctx context.Context, kafka *apiv1.Kafka) (rela
 	return related, err
 }
 
-func (v validator) clusterAndTopics(ctx context.Context, pool *apiv1.KafkaNodePool) (rule.Related, error) {
-	related, err := validation.FindRelated(ctx, liveKafka{Source: v.source, live: v.live}, pool, nil)
+func (v validator) relatedToPool(ctx context.Context, pool *apiv1.KafkaNodePool) (rule.Related, error) {
+	related, err := validation.FindRelated(ctx, uncachedKafkaSource{Source: v.source, apiServer: v.apiServer}, pool, nil)
 	if err != nil || related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return related, err
 	}
@@ -136,8 +143,8 @@ func (v validator) clusterAndTopics(ctx context.Context, pool *apiv1.KafkaNodePo
 	return related, err
 }
 
-// pvcsOfProtectedTopics returns rule.Related.PVCs for the namespaces that have a protected topic. If the PVCs cannot be read, the
-// rules use the status of the pools instead.
+// pvcsOfProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can tell whether a
+// cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
 func (v validator) pvcsOfProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
 	var namespaces []string
 	for i := range topics {
@@ -148,35 +155,35 @@ func (v validator) pvcsOfProtectedTopics(ctx context.Context, topics []apiv1.Kaf
 	return v.pvcsIn(ctx, namespaces...)
 }
 
-// pvcsIn lists the metadata of the Kafka clusters' PVCs in the given namespaces, for rule.Related.PVCs. A namespace whose PVCs
-// cannot be listed is left out without an error, because Sluice has that permission only where it runs clusters.
+// pvcsIn returns the metadata of the Kafka clusters' PVCs, by namespace. A namespace whose PVCs cannot be listed is left out
+// without an error, because Sluice has that permission only where it runs clusters.
 func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string][]metav1.PartialObjectMetadata {
-	ctx, cancel := context.WithTimeout(ctx, freshWithin)
+	ctx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
 	defer cancel()
 	pvcs := map[string][]metav1.PartialObjectMetadata{}
 	for _, namespace := range namespaces {
 		found := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: protection.KindPVC + "List"}}
-		if v.live.List(ctx, &found, client.InNamespace(namespace), client.HasLabels{apiv1.LabelCluster}) == nil {
+		if v.apiServer.List(ctx, &found, client.InNamespace(namespace), client.HasLabels{apiv1.LabelCluster}) == nil {
 			pvcs[namespace] = found.Items
 		}
 	}
 	return pvcs
 }
 
-// freshWithin is the timeout for listing PVCs, and for all reads from the API server that check the deletion of a PVC, a
-// namespace or a CRD. The API server accepts such a deletion unchecked if Sluice does not answer within three seconds, so it is
-// better to fall back to the cache than to answer late.
-const freshWithin = time.Second
+// apiServerReadTimeout limits the reads from the API server in pvcsIn and dependentsOf. The API server accepts the deletion of
+// a PVC, a namespace or a CRD unchecked if Sluice does not answer within three seconds. So it is better to fall back to the
+// cache than to answer late.
+const apiServerReadTimeout = time.Second
 
-// dependentsOf finds the resources that may depend on a PVC, a pod, a namespace or a CRD. It prefers the API server to the
-// cache, so that a Kafka is protected from the moment it is annotated, and a PVC can be deleted from the moment its node leaves
-// the pool.
+// dependentsOf finds the resources that may depend on a PVC, a pod, a namespace or a CRD. It uses the cache only if the API
+// server fails, so that changes take effect at once: a Kafka is protected as soon as it is annotated, and a PVC can be deleted
+// as soon as its Kafka node has left the node pool.
 func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjectMetadata) (rule.Related, error) {
-	liveCtx, cancel := context.WithTimeout(ctx, freshWithin)
+	apiServerCtx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
 	defer cancel()
-	related, err := readClusters(liveCtx, v.live, object)
+	related, err := readKafkasAndPools(apiServerCtx, v.apiServer, object)
 	if err != nil {
-		related, err = readClusters(ctx, v.cache, object)
+		related, err = readKafkasAndPools(ctx, v.cache, object)
 	}
 	if object.Kind == protection.KindPod && protection.Protected(related.Kafka) {
 		related.PVCs = v.pvcsIn(ctx, object.Namespace)
@@ -184,17 +191,19 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	if err != nil || object.Kind != protection.KindCRD {
 		return related, err
 	}
-	var topics apiv1.KafkaTopicList // there can be too many to ask the API server
+	var topics apiv1.KafkaTopicList // read from the cache, because there can be too many to list from the API server
 	err = list(ctx, v.cache, &topics)
 	related.AllTopics = topics.Items
 	if protection.CRDOwnsDisks(object.Name) {
-		related.PVCs = v.pvcsOfProtectedTopics(liveCtx, related.AllTopics)
+		related.PVCs = v.pvcsOfProtectedTopics(apiServerCtx, related.AllTopics)
 	}
 	return related, err
 }
 
-// readClusters reads the Kafkas and the pools that the rules for a PVC, a pod, a namespace or a CRD need.
-func readClusters(ctx context.Context, reader client.Reader, object *metav1.PartialObjectMetadata) (related rule.Related, err error) {
+// readKafkasAndPools reads the Kafkas and the pools that the rules for a PVC, a pod, a namespace or a CRD need.
+func readKafkasAndPools(
+	ctx context.Context, reader client.Reader, object *metav1.PartialObjectMetadata,
+) (related rule.Related, err error) {
 	var kafkas apiv1.KafkaList
 	var pools apiv1.KafkaNodePoolList
 	switch object.Kind {
@@ -214,7 +223,7 @@ func readClusters(ctx context.Context, reader client.Reader, object *metav1.Part
 
 // list lists objects without copying them. If the kind is not installed, it leaves the list empty and returns no error.
 func list(ctx context.Context, reader client.Reader, into client.ObjectList, opts ...client.ListOption) error {
-	if err := reader.List(ctx, into, append(opts, shared)...); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
+	if err := reader.List(ctx, into, append(opts, withoutCopying)...); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
 		return fmt.Errorf("reading the %s: %w", reflect.TypeOf(into).Elem().Name(), err)
 	}
 	return nil

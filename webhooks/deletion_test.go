@@ -25,7 +25,7 @@ func protectedKafka() *apiv1.Kafka {
 
 func deleteWith(t *testing.T, v validator, kind string, object any) admission.Response {
 	t.Helper()
-	h := &handler{answers: silent(kind), validator: v}
+	h := &handler{responder: silent(kind), validator: v}
 	return h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Delete, OldObject: raw(t, object)}})
 }
 
@@ -33,7 +33,7 @@ var listsFail = interceptor.Funcs{List: func(context.Context, client.WithWatch, 
 	return errors.New("no answer")
 }}
 
-func TestNamespaceDeletionLooksForProtectedKafkasInTheAPIServerAndFallsBackToTheCache(t *testing.T) {
+func TestNamespaceDeletionIsValidatedFromTheCacheOnlyIfTheAPIServerFails(t *testing.T) {
 	t.Parallel()
 	hangs := interceptor.Funcs{List: func(ctx context.Context, _ client.WithWatch, _ client.ObjectList, _ ...client.ListOption) error {
 		<-ctx.Done()
@@ -49,14 +49,14 @@ func TestNamespaceDeletionLooksForProtectedKafkasInTheAPIServerAndFallsBackToThe
 		"the API server hangs":           {cache: protected, live: cached(t, hangs)},
 		"nothing can be read":            {cache: cached(t, listsFail), live: cached(t, listsFail), allowed: true, warned: true},
 	} {
-		resp := deleteWith(t, validator{cache: tc.cache.reader, live: tc.live.reader}, protection.KindNamespace, `{"kind":"Namespace","metadata":{"name":"kafka"}}`)
+		resp := deleteWith(t, validator{cache: tc.cache.reader, apiServer: tc.live.reader}, protection.KindNamespace, `{"kind":"Namespace","metadata":{"name":"kafka"}}`)
 		if resp.Allowed != tc.allowed || (len(resp.Warnings) > 0) != tc.warned {
 			t.Errorf("%s: got %+v", name, resp.AdmissionResponse)
 		}
 	}
 }
 
-func TestKafkaWhosePoolsCannotBeListedCanBeDeletedUnlessItIsProtected(t *testing.T) {
+func TestOnlyAnUnprotectedKafkaCanBeDeletedWhenListingNodePoolsFails(t *testing.T) {
 	t.Parallel()
 	v := validator{source: cached(t, listsFail)}
 	if resp := deleteWith(t, v, apiv1.KindKafka, protectedKafka()); resp.Allowed || verdictOf(resp) != "refused" {
@@ -77,7 +77,7 @@ func TestDeletingAProtectedKafkaOrKafkaTopicIsRefusedEvenIfItsSpecIsUndecodable(
 	}
 }
 
-func TestSecondKafkaTopicForAProtectedTopicCanBeDeletedOnlyIfSluiceManagesTopics(t *testing.T) {
+func TestDuplicateOfAProtectedKafkaTopicCanBeDeletedOnlyIfSluiceManagesTopics(t *testing.T) {
 	protected, duplicate := newTopic("kafka", "orders", ""), newTopic("kafka", "old-orders", "orders")
 	protected.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
 	for _, bySluice := range []bool{false, true} {

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
-// measured counts and times the answers of a handler.
-type measured struct {
+// metricsHandler wraps an admission handler, and records the verdict and the duration of each request as metrics.
+type metricsHandler struct {
 	kind    string
 	clock   clock.PassiveClock
 	metrics *metrics.Admission
@@ -20,7 +20,7 @@ type measured struct {
 }
 
 // Handle answers one request.
-func (m *measured) Handle(ctx context.Context, req admission.Request) (resp admission.Response) {
+func (m *metricsHandler) Handle(ctx context.Context, req admission.Request) (resp admission.Response) {
 	start := m.clock.Now()
 	verdict := metrics.VerdictFailed // recorded if the handler panics
 	defer func() {

@@ -83,15 +83,15 @@ func decoded[T any, P interface {
 	return object
 }
 
-func countedBudgets(policies policy.Set, objects ...client.Object) *budgets {
-	b := &budgets{policies: policies, totals: map[budgetKey]*policy.Ledger{}, synced: func() bool { return true }}
+func countedBudgets(policies policy.Set, objects ...client.Object) *budgetTracker {
+	b := &budgetTracker{policies: policies, ledgers: map[budgetKey]*policy.Ledger{}, synced: func() bool { return true }}
 	for _, o := range objects {
 		b.OnAdd(o, true)
 	}
 	return b
 }
 
-func TestWebhookAndCLIAgreeOnRandomPoliciesAndSuggestedValuesAreAccepted(t *testing.T) {
+func TestWebhookAndCLIReportTheSameViolationsOfRandomTopicPolicies(t *testing.T) {
 	t.Parallel()
 	suggested := map[string]int{}
 	for seed := range uint64(300) {
@@ -119,7 +119,7 @@ func TestWebhookAndCLIAgreeOnRandomPoliciesAndSuggestedValuesAreAccepted(t *test
 		source := cached(t, interceptor.Funcs{}, stored...)
 		source.policies, source.budgets = policies, countedBudgets(policies, stored...)
 		admit := func(topic cases.ShortManifest) []rule.Finding {
-			result, err := validator{source: source}.change(t.Context(), decoded[apiv1.KafkaTopic](t, topic.Topic("a")), old)
+			result, err := validator{source: source}.validateChange(t.Context(), decoded[apiv1.KafkaTopic](t, topic.Topic("a")), old)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -186,7 +186,7 @@ func validateFiles(t *testing.T, policies policy.Set, old, now []string) (said [
 	return slices.Sorted(slices.Values(said))
 }
 
-func TestPartitionCountForPolicyBudgetsFollowsKafkaTopicUpdatesAndDeletions(t *testing.T) {
+func TestPartitionTotalOfANamespaceChangesWhenKafkaTopicsAreUpdatedOrDeleted(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
 	if err != nil {
@@ -197,16 +197,16 @@ func TestPartitionCountForPolicyBudgetsFollowsKafkaTopicUpdatesAndDeletions(t *t
 	grown.Status.Partitions = 7
 	b := countedBudgets(policies, small)
 	b.OnUpdate(small, grown)
-	if used, err := b.usedIn(t.Context(), "shop"); err != nil || used(policies[0], "b", "") != (policy.Usage{OtherTopics: 7}) {
-		t.Errorf("got %v, %v", b.totals, err)
+	if used, err := b.usageIn(t.Context(), "shop"); err != nil || used(policies[0], "b", "") != (policy.Usage{OtherTopics: 7}) {
+		t.Errorf("got %v, %v", b.ledgers, err)
 	}
-	if b.OnDelete(toolscache.DeletedFinalStateUnknown{Obj: grown}); len(b.totals) > 0 {
-		t.Errorf("%v is left", b.totals)
+	if b.OnDelete(toolscache.DeletedFinalStateUnknown{Obj: grown}); len(b.ledgers) > 0 {
+		t.Errorf("%v is left", b.ledgers)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	b.synced = func() bool { return false }
-	if _, err := b.usedIn(ctx, "shop"); err == nil {
+	if _, err := b.usageIn(ctx, "shop"); err == nil {
 		t.Error("topics that were not counted yet are taken for absent")
 	}
 }
@@ -252,7 +252,7 @@ func TestTwoKafkaTopicsForOneTopicCountOnceTowardAPolicysPartitionLimit(t *testi
 		}
 		source := cached(t, interceptor.Funcs{}, stored...)
 		source.policies, source.budgets = policies, countedBudgets(policies, stored...)
-		result, err := validator{source: source}.change(t.Context(), decoded[apiv1.KafkaTopic](t, now), old)
+		result, err := validator{source: source}.validateChange(t.Context(), decoded[apiv1.KafkaTopic](t, now), old)
 		if err != nil || slices.ContainsFunc(result.Refusals, func(f rule.Finding) bool { return f.Rule == "policy-budget" }) != tc.refused {
 			t.Errorf("%s: the webhook says %v, %v", name, result.Errors(), err)
 		}

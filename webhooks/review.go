@@ -15,24 +15,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/decode"
 )
 
-// maxReview is the size limit of an AdmissionReview. It allows for two objects of three megabytes each, which is more than etcd
+// maxReviewBytes is the size limit of an AdmissionReview. It allows for two objects of three megabytes each, which is more than etcd
 // stores, and for the rest of the request.
-const maxReview = 7 << 20
+const maxReviewBytes = 7 << 20
 
-// reviewer answers the AdmissionReviews of the API server. The HTTP handler of controller-runtime would decode each review twice,
-// once only for its kind, which takes longer than the validation itself.
-type reviewer struct {
-	// webhook wraps the handler. If the handler panics, the wrapper recovers and refuses the request with status 500.
+// reviewHandler is the HTTP handler for the AdmissionReviews of the API server. It replaces the HTTP handler of
+// controller-runtime, which decodes each review twice: first to find its kind, and then in full. That takes longer than the
+// validation itself.
+type reviewHandler struct {
+	// webhook wraps the admission.Handler. If that handler panics, webhook recovers and refuses the request with status 500.
 	webhook admission.Webhook
 }
 
-func newReviewer(h admission.Handler) *reviewer {
-	return &reviewer{webhook: admission.Webhook{Handler: h}}
+func newReviewHandler(h admission.Handler) *reviewHandler {
+	return &reviewHandler{webhook: admission.Webhook{Handler: h}}
 }
 
 // ServeHTTP answers one review.
-func (r *reviewer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	review, err := readReview(http.MaxBytesReader(w, req.Body, maxReview), req.ContentLength)
+func (r *reviewHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	review, err := readReview(http.MaxBytesReader(w, req.Body, maxReviewBytes), req.ContentLength)
 	if err != nil {
 		code := http.StatusBadRequest
 		if tooLarge := (&http.MaxBytesError{}); errors.As(err, &tooLarge) {

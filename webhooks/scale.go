@@ -20,15 +20,15 @@ import (
 
 const subresourceScale = "scale"
 
-// liveWithin is the timeout for reading a node pool from the API server, if the cache does not have it.
-const liveWithin = time.Second
+// poolReadTimeout is the timeout for reading a node pool from the API server, if the cache does not have it.
+const poolReadTimeout = time.Second
 
-// scaleHandler validates the Scale of a pool, which `kubectl scale` and autoscalers
-// send, as if the pool itself had been changed.
+// scaleHandler validates updates of a KafkaNodePool's scale subresource, which `kubectl scale` and autoscalers send. It applies
+// the same rules as if spec.replicas of the pool had been changed.
 type scaleHandler struct {
-	answers
-	cache, live client.Reader
-	validator   validator
+	responder
+	cache, apiServer client.Reader
+	validator        validator
 }
 
 // Handle answers one request.
@@ -36,31 +36,31 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 	if req.SubResource != subresourceScale || req.Operation != admissionv1.Update {
 		return admission.Allowed("")
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
-	var now, was autoscalingv1.Scale
-	if err := utiljson.Unmarshal(req.Object.Raw, &now); err != nil {
-		return h.undecodable(req.Name, err)
+	var newScale, oldScale autoscalingv1.Scale
+	if err := utiljson.Unmarshal(req.Object.Raw, &newScale); err != nil {
+		return h.refuseAsUndecodable(req.Name, err)
 	}
-	pool, err := h.pool(ctx, client.ObjectKey{Namespace: req.Namespace, Name: req.Name})
+	pool, err := h.readPool(ctx, client.ObjectKey{Namespace: req.Namespace, Name: req.Name})
 	switch {
 	case apierrors.IsNotFound(err):
 		return admission.Allowed("") // the API server itself reports that the pool does not exist
 	case err != nil:
-		return h.unavailable(req.Name, err)
+		return h.refuseAsUnavailable(req.Name, err)
 	}
 	old, scaled := pool.DeepCopy(), pool.DeepCopy()
-	if utiljson.Unmarshal(req.OldObject.Raw, &was) == nil && len(req.OldObject.Raw) > 0 {
+	if utiljson.Unmarshal(req.OldObject.Raw, &oldScale) == nil && len(req.OldObject.Raw) > 0 {
 		// The old Scale in the request has the current number of replicas, whereas the cached pool may be outdated.
-		old.Spec.Replicas = int64Pointer(was.Spec.Replicas)
+		old.Spec.Replicas = int64Pointer(oldScale.Spec.Replicas)
 	}
-	scaled.Spec.Replicas = int64Pointer(now.Spec.Replicas)
-	result, err := h.validator.change(ctx, scaled, old)
+	scaled.Spec.Replicas = int64Pointer(newScale.Spec.Replicas)
+	result, err := h.validator.validateChange(ctx, scaled, old)
 	if err != nil {
-		return h.unavailable(req.Name, err)
+		return h.refuseAsUnavailable(req.Name, err)
 	}
-	return h.answer(req, req.Name, atReplicas(result))
+	return h.respond(req, req.Name, moveFindingsToReplicas(result))
 }
 
 func int64Pointer(n int32) *int64 {
@@ -68,14 +68,14 @@ func int64Pointer(n int32) *int64 {
 	return &w
 }
 
-// pool reads the pool from the cache, or from the API server if the cache does not have it (yet).
-func (h *scaleHandler) pool(ctx context.Context, key client.ObjectKey) (*apiv1.KafkaNodePool, error) {
+// readPool reads the pool from the cache, or from the API server if the cache does not have it (yet).
+func (h *scaleHandler) readPool(ctx context.Context, key client.ObjectKey) (*apiv1.KafkaNodePool, error) {
 	var pool apiv1.KafkaNodePool
 	err := h.cache.Get(ctx, key, &pool)
 	if apierrors.IsNotFound(err) {
-		ctx, cancel := context.WithTimeout(ctx, liveWithin)
+		ctx, cancel := context.WithTimeout(ctx, poolReadTimeout)
 		defer cancel()
-		err = h.live.Get(ctx, key, &pool)
+		err = h.apiServer.Get(ctx, key, &pool)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading KafkaNodePool %s: %w", key, err)
@@ -83,14 +83,15 @@ func (h *scaleHandler) pool(ctx context.Context, key client.ObjectKey) (*apiv1.K
 	return &pool, nil
 }
 
-// atReplicas moves all findings to spec.replicas, the only field of a Scale.
-func atReplicas(r rule.Result) rule.Result {
-	at := field.NewPath("spec", "replicas")
+// moveFindingsToReplicas attaches all refusals and warnings to spec.replicas, the only field of a Scale. If a finding is about
+// another field of the pool, that field is named in its message instead.
+func moveFindingsToReplicas(r rule.Result) rule.Result {
+	replicasPath := field.NewPath("spec", "replicas")
 	move := func(list []rule.Finding) []rule.Finding {
 		list = slices.Clone(list)
 		for i := range list {
-			if from := list[i].Path.String(); from != at.String() {
-				list[i].Path, list[i].Message = at, fmt.Sprintf("%s of the pool: %s", from, list[i].Message)
+			if originalPath := list[i].Path.String(); originalPath != replicasPath.String() {
+				list[i].Path, list[i].Message = replicasPath, fmt.Sprintf("%s of the pool: %s", originalPath, list[i].Message)
 			}
 		}
 		return list

@@ -32,7 +32,7 @@ func runningKafka() *apiv1.Kafka {
 	}
 }
 
-func TestScaleRequestIsValidatedAsAnUpdateOfThePool(t *testing.T) {
+func TestScaleSubresourceUpdateIsValidatedLikeANodePoolUpdate(t *testing.T) {
 	t.Parallel()
 	const three, five = `{"spec":{"replicas":3}}`, `{"spec":{"replicas":5}}`
 	fails := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
@@ -72,7 +72,7 @@ func TestScaleRequestIsValidatedAsAnUpdateOfThePool(t *testing.T) {
 			if tc.stored != nil {
 				live = live.WithObjects(tc.stored.DeepCopy())
 			}
-			h := &scaleHandler{answers: silent(apiv1.KindKafkaNodePool), cache: s.reader, live: live.Build(), validator: validator{source: s}}
+			h := &scaleHandler{responder: silent(apiv1.KindKafkaNodePool), cache: s.reader, apiServer: live.Build(), validator: validator{source: s}}
 			if tc.operation == "" {
 				tc.operation = admissionv1.Update
 			}
@@ -94,7 +94,7 @@ func TestRefusalsOfAScaleSubresourceRequestAreReportedAtSpecReplicas(t *testing.
 	t.Parallel()
 	p := nodePool(3)
 	result := validation.Validate(p, nil, rule.Related{}, rule.Options{})
-	moved := atReplicas(result)
+	moved := moveFindingsToReplicas(result)
 	if len(moved.Refusals) != 1 || moved.Refusals[0].Path.String() != "spec.replicas" || !strings.HasPrefix(moved.Refusals[0].Message, "spec.roles of the pool: ") {
 		t.Errorf("got %+v", moved.Refusals)
 	}

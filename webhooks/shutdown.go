@@ -9,12 +9,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// Drain wraps a webhook server for a graceful shutdown. Once the context stopping is canceled, the returned server closes each
-// connection after its next response. The returned context is canceled when delay has passed after that, and the caller should
-// use it to stop the server.
+// Drain wraps a webhook server for a graceful shutdown, which begins when the context stopping is canceled. From then on, the
+// returned server closes each connection after its next response. The returned context is canceled once the shutdown has lasted
+// for delay, and the caller should use it to stop the server.
 //
-// API servers keep calling a pod until they notice that it has left the Service, and keep using their open connections even then.
-// They do not retry a request on a connection that is being closed, so a preStop hook that only waits is not enough.
+// A preStop hook that only waits is not enough. API servers keep calling a pod until they notice that it has left the Service,
+// and keep using their open connections even then. They do not retry a request on a connection that is being closed.
 func Drain(stopping context.Context, server webhook.Server, clock clock.Clock, delay time.Duration) (context.Context, webhook.Server) {
 	drained, cancel := context.WithCancel(context.WithoutCancel(stopping))
 	context.AfterFunc(stopping, func() {

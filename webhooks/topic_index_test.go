@@ -10,7 +10,7 @@ import (
 func TestLookupOfCollidingTopicNamesIgnoresUnrelatedTopicsWithTheSameHash(t *testing.T) {
 	validated, alike := newTopic("kafka", "validated", "a.b"), newTopic("kafka", "alike", "a_b")
 	other := newTopic("kafka", "other", "")
-	for n := 0; bucketOf(metricName(other)) != bucketOf(metricName(validated)); n++ {
+	for n := 0; bucketOf(collisionKey(other)) != bucketOf(collisionKey(validated)); n++ {
 		other = newTopic("kafka", "other", strconv.Itoa(n))
 	}
 	got, err := cached(t, interceptor.Funcs{}, alike, other).Topics(t.Context(), validated)

@@ -17,38 +17,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields returns findings for the unknown fields, and for the values that Strimzi's CRDs do not allow, if the request adds
-// them. The object must be valid JSON. Only requests for version v1 are checked, because only Strimzi's CRDs serve older
-// versions, and with those the API server drops unknown fields itself.
-func (h *handler) unknownFields(ctx context.Context, req admission.Request) []rule.Finding {
+// The installed CRDs are either Strimzi's or Sluice's. With Strimzi's CRDs, the API server enforces Strimzi's schema. Sluice's
+// CRDs are more permissive, so the webhook itself looks for unknown fields, such as typos, and for values that Strimzi's schema
+// does not allow.
+
+// checkAgainstSchema returns findings for the unknown fields and the invalid values that a request adds. The object must be
+// valid JSON. Requests for API versions before v1 are not checked: only Strimzi's CRDs serve those versions, and the API server
+// then drops unknown fields itself.
+func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request) []rule.Finding {
 	version := apiv1.GroupVersion.Version
 	if fields.Conforms(h.kind, version, req.Object.Raw) || req.RequestKind != nil && req.RequestKind.Version != version {
 		return nil
 	}
-	object, old := h.content(req.Object.Raw), h.content(req.OldObject.Raw)
+	object, old := h.decodeUnstructured(req.Object.Raw), h.decodeUnstructured(req.OldObject.Raw)
 	if object == nil {
 		return nil
 	}
-	violations := fields.Violations(object, old, fields.Schema{}, true)
-	if len(violations) == 0 && len(fields.Check(object, old, fields.Schema{})) == 0 {
+	invalidValues := fields.Violations(object, old, fields.Schema{}, true)
+	if len(invalidValues) == 0 && len(fields.Check(object, old, fields.Schema{})) == 0 {
 		return nil
 	}
 	// The installed CRDs may come from a newer version of Strimzi, which has fields that Sluice does not know. So the object is
 	// checked again with the schema that the API server serves.
-	served, err := h.served.fields(ctx, h.kind)
-	found := fields.Check(object, old, served)
-	if err != nil || served.OfSluice() { // with Strimzi's CRDs, the API server has checked the values
-		found = append(found, violations...)
+	installedSchema, err := h.crdSchemas.schemaOf(ctx, h.kind)
+	findings := fields.Check(object, old, installedSchema)
+	if err != nil || installedSchema.OfSluice() { // with Strimzi's CRDs, the API server has checked the values
+		findings = append(findings, invalidValues...)
 	}
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Warning of unknown fields and invalid values instead of refusing them", "kind", h.kind)
-		rule.OnlyWarn(found)
+		rule.OnlyWarn(findings)
 	}
-	return found
+	return findings
 }
 
-// content returns all fields of an object, or nil if there is none.
-func (h *handler) content(raw []byte) *unstructured.Unstructured {
+// decodeUnstructured decodes an object including its unknown fields. It returns nil if raw is not a JSON object.
+func (h *handler) decodeUnstructured(raw []byte) *unstructured.Unstructured {
 	var o unstructured.Unstructured
 	if len(raw) == 0 || utiljson.Unmarshal(raw, &o.Object) != nil || o.Object == nil {
 		return nil
@@ -57,34 +61,34 @@ func (h *handler) content(raw []byte) *unstructured.Unstructured {
 	return &o
 }
 
-// schemaWithin is the timeout for reading the CRDs' schemas from the API server's OpenAPI document.
-const schemaWithin = 3 * time.Second
+// schemaReadTimeout is the timeout for reading the CRDs' schemas from the API server's OpenAPI document.
+const schemaReadTimeout = 3 * time.Second
 
-// servedSchemas has the schemas of the installed CRDs.
+// servedSchemas caches the schemas of the installed CRDs, which the API server serves in its OpenAPI document.
 type servedSchemas struct {
-	documents openapi.ClientWithContext
-	// reading is a lock that is held while one request reads the OpenAPI document. It is a channel so that waiting requests can time out.
-	reading  chan struct{}
-	location string
-	kinds    map[string]fields.Schema
+	openAPI openapi.ClientWithContext
+	// lock is held while one request reads the OpenAPI document. It is a channel so that waiting requests can time out.
+	lock         chan struct{}
+	documentURL  string
+	schemaByKind map[string]fields.Schema
 }
 
-func newServedSchemas(documents openapi.ClientWithContext) *servedSchemas {
-	return &servedSchemas{documents: documents, reading: make(chan struct{}, 1)}
+func newServedSchemas(openAPI openapi.ClientWithContext) *servedSchemas {
+	return &servedSchemas{openAPI: openAPI, lock: make(chan struct{}, 1)}
 }
 
-// fields returns the schema of a kind. The OpenAPI document is downloaded again only if its URL, which contains a hash of its
-// content, differs from s.location.
-func (s *servedSchemas) fields(ctx context.Context, kind string) (fields.Schema, error) {
-	ctx, cancel := context.WithTimeout(ctx, schemaWithin)
+// schemaOf returns the schema of a kind. The URL of the OpenAPI document contains a hash of its content, so the document is
+// downloaded again only if that URL differs from s.documentURL.
+func (s *servedSchemas) schemaOf(ctx context.Context, kind string) (fields.Schema, error) {
+	ctx, cancel := context.WithTimeout(ctx, schemaReadTimeout)
 	defer cancel()
 	select {
-	case s.reading <- struct{}{}:
-		defer func() { <-s.reading }()
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
 	case <-ctx.Done():
 		return fields.Schema{}, ctx.Err()
 	}
-	document, err := served.Read(ctx, s.documents, s.location)
+	document, err := served.Read(ctx, s.openAPI, s.documentURL)
 	if err != nil {
 		return fields.Schema{}, err
 	}
@@ -96,9 +100,9 @@ func (s *servedSchemas) fields(ctx context.Context, kind string) (fields.Schema,
 				kinds[kind] = schema
 			}
 		}
-		s.location, s.kinds = document.Location, kinds
+		s.documentURL, s.schemaByKind = document.Location, kinds
 	}
-	schema, ok := s.kinds[kind]
+	schema, ok := s.schemaByKind[kind]
 	if !ok { // the request proves that the CRD exists, so the OpenAPI document lags behind
 		return fields.Schema{}, fmt.Errorf("the API server's OpenAPI document does not describe the kind %s yet", kind)
 	}

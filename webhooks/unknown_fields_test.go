@@ -62,10 +62,10 @@ const ofSluice = `{"type":"object","x-kubernetes-preserve-unknown-fields":true}`
 
 func handlerWith(t *testing.T, kind string, s *schemas) *handler {
 	t.Helper()
-	return &handler{answers: silent(kind), validator: validator{source: cached(t, interceptor.Funcs{})}, served: newServedSchemas(s)}
+	return &handler{responder: silent(kind), validator: validator{source: cached(t, interceptor.Funcs{})}, crdSchemas: newServedSchemas(s)}
 }
 
-func TestUnknownFieldsAreReportedAccordingToTheServedSchema(t *testing.T) {
+func TestUnknownFieldIsReportedUnlessTheInstalledCRDDefinesIt(t *testing.T) {
 	t.Parallel()
 	const misspelt = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"partition":12}}`
 	for name, tc := range map[string]struct {
@@ -106,7 +106,7 @@ func TestUnknownFieldsAreReportedAccordingToTheServedSchema(t *testing.T) {
 	}
 }
 
-func TestWebhookReportsViolationsOfStrimzisCRDs(t *testing.T) {
+func TestMissingRequiredFieldIsReportedUnlessStrimzisCRDsAreInstalled(t *testing.T) {
 	t.Parallel()
 	const (
 		pool     = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaNodePool","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"roles":["broker"],%s}}`
@@ -139,7 +139,7 @@ func TestWebhookReportsViolationsOfStrimzisCRDs(t *testing.T) {
 }
 
 // Sluice's CRDs have these fields only because several kinds use the same Go types.
-func TestConnectFieldsInAMirrorMakerAndViceVersaAreReportedAsUnknown(t *testing.T) {
+func TestMixingUpKafkaConnectAndMirrorMakerFieldsCausesAWarning(t *testing.T) {
 	t.Parallel()
 	all, err := crds.All()
 	if err != nil {
@@ -174,7 +174,7 @@ func TestOpenAPIDocumentIsReadAgainOnlyAfterACRDChanges(t *testing.T) {
 	published := &schemas{spec: ofSluice}
 	served := newServedSchemas(published)
 	for range 3 {
-		if _, err := served.fields(t.Context(), apiv1.KindKafka); err != nil {
+		if _, err := served.schemaOf(t.Context(), apiv1.KindKafka); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -182,12 +182,12 @@ func TestOpenAPIDocumentIsReadAgainOnlyAfterACRDChanges(t *testing.T) {
 		t.Errorf("the document was read %d times", published.reads)
 	}
 	published.spec = `{"properties":{"new":{}}}`
-	if schema, err := served.fields(t.Context(), apiv1.KindKafka); err != nil || len(schema.Properties["spec"].Properties) != 1 {
+	if schema, err := served.schemaOf(t.Context(), apiv1.KindKafka); err != nil || len(schema.Properties["spec"].Properties) != 1 {
 		t.Errorf("the new CRD is not used: %+v, %v", schema, err)
 	}
 }
 
-func TestEveryMisspeltFieldIsRefused(t *testing.T) {
+func TestResourceWithAMisspelledFieldNameIsRefused(t *testing.T) {
 	t.Parallel()
 	all, err := cases.MisspeltFields("../internal/validation/fields/strimzi.txt")
 	if err != nil {

@@ -17,36 +17,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// answerWithin limits the time for a request. It is less than the API server's timeout of five seconds, so that the response can
-// say what went wrong.
-const answerWithin = 4 * time.Second
+// requestTimeout limits the time for an admission request. It is less than the API server's timeout of five seconds, so that
+// the response can say what went wrong.
+const requestTimeout = 4 * time.Second
 
-// validator finds the related objects and applies the rules.
+// validator applies the validation rules to an object. It first looks up the related objects that the rules need, such as the
+// Kafka of a KafkaTopic.
 type validator struct {
 	source validation.Source
-	// live reads from the API server, and cache from the manager's cache.
-	live, cache client.Reader
-	opts        rule.Options
+	// apiServer reads from the API server, and cache from the manager's cache.
+	apiServer, cache client.Reader
+	opts             rule.Options
 	// mapper knows the kinds that the API server serves, and so tells whether cert-manager is installed.
 	mapper meta.RESTMapper
 }
 
-// change validates a new object, or the update of an old one. An error means that a
-// related object could not be read, not that it does not exist.
-func (v validator) change(ctx context.Context, object, old validation.Object) (rule.Result, error) {
+// validateChange validates the creation or the update of an object. old is nil on creation. An error means that a related
+// object could not be read. A related object that does not exist is not an error.
+func (v validator) validateChange(ctx context.Context, object, old validation.Object) (rule.Result, error) {
 	related, err := validation.FindRelated(ctx, v.source, object, old)
 	if err != nil {
 		return rule.Result{}, err
 	}
-	return validation.Validate(object, old, related, v.options(ctx, object)), nil
+	return validation.Validate(object, old, related, v.ruleOptionsFor(ctx, object)), nil
 }
 
-// handler answers the requests for one kind: it decodes the object and validates it. Dry
-// runs get the same answer, since nothing is changed.
+// handler answers the admission requests for one Kubernetes kind: it decodes the object and validates it. Dry runs get the same
+// answer, because the handler has no side effects.
 type handler struct {
-	answers
-	validator validator
-	served    *servedSchemas
+	responder
+	validator  validator
+	crdSchemas *servedSchemas
 }
 
 var _ admission.Handler = (*handler)(nil)
@@ -56,54 +57,55 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) admission.R
 	if req.SubResource != "" {
 		return admission.Allowed("")
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	switch {
 	case req.Operation == admissionv1.Delete:
-		return h.deletion(ctx, req, req.OldObject.Raw)
+		return h.handleDeletion(ctx, req, req.OldObject.Raw)
 	case h.kind == protection.KindPod && req.Operation == admissionv1.Update:
 		// The Helm chart sends a pod update here only if it asks Strimzi to delete the pod and its PVCs, with the annotation
 		// strimzi.io/delete-pod-and-pvc. The update is therefore checked as a deletion.
-		return h.deletion(ctx, req, req.Object.Raw)
+		return h.handleDeletion(ctx, req, req.Object.Raw)
 	case protection.IsKubernetesKind(h.kind): // only their deletion is checked
 	case req.Operation == admissionv1.Create, req.Operation == admissionv1.Update:
-		return h.change(ctx, req)
+		return h.handleChange(ctx, req)
 	}
 	return admission.Allowed("")
 }
 
-func (h *handler) change(ctx context.Context, req admission.Request) admission.Response {
+func (h *handler) handleChange(ctx context.Context, req admission.Request) admission.Response {
 	object := validation.NewObject(h.kind)
 	err := h.decode(req.Object.Raw, object)
 	var old validation.Object
 	if req.Operation == admissionv1.Update {
-		was := validation.NewObject(h.kind)
-		oldErr := h.decode(req.OldObject.Raw, was)
+		stored := validation.NewObject(h.kind)
+		oldErr := h.decode(req.OldObject.Raw, stored)
 		switch {
 		case oldErr == nil:
-			old = was
+			old = stored
 		case err != nil:
 			// The stored object could not be decoded either, so this update did not introduce the fault.
-			return h.unchecked(req, req.Name, "spec", fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err))
+			return h.allowUnchecked(req, req.Name, "spec",
+				fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err))
 		}
 	}
 	if err != nil {
-		return h.undecodable(req.Name, err)
+		return h.refuseAsUndecodable(req.Name, err)
 	}
-	result, err := h.validator.change(ctx, object, old)
+	result, err := h.validator.validateChange(ctx, object, old)
 	if err != nil {
-		return h.unavailable(req.Name, err)
+		return h.refuseAsUnavailable(req.Name, err)
 	}
-	result = result.WithSchemaFindings(h.unknownFields(ctx, req))
+	result = result.WithSchemaFindings(h.checkAgainstSchema(ctx, req))
 	name := object.GetName()
 	if name == "" {
 		name = object.GetGenerateName()
 	}
-	return h.answer(req, name, result)
+	return h.respond(req, name, result)
 }
 
-// decode decodes an object of the handler's kind. The decoder of controller-runtime would read the object twice, once only for
-// its kind.
+// decode decodes an object of the handler's kind. It avoids the decoder of controller-runtime, which reads the object twice:
+// first to find its kind, and then in full.
 func (h *handler) decode(raw []byte, into validation.Object) error {
 	if err := decode.Object(raw, into); err != nil {
 		return err

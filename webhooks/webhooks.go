@@ -48,15 +48,14 @@ const (
 
 // Options of the webhooks.
 type Options struct {
-	// StrictConfig refuses configs that otherwise only cause a warning.
+	// StrictConfig refuses the Kafka configs that otherwise only cause a warning.
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
 	// AllowPrivilegedPods allows pods that violate the restricted Pod Security Standard in
 	// clusters that Sluice runs.
 	AllowPrivilegedPods bool
-	// ClusterCertificates reports that clusters that Sluice runs can have certificates if
-	// cert-manager is installed.
+	// ClusterCertificates enables TLS certificates for the clusters that Sluice runs. They also need cert-manager.
 	ClusterCertificates bool
 	// Alterable are the topic configs that the operator may alter.
 	Alterable topicplan.Alterable
@@ -73,14 +72,15 @@ type Cluster struct {
 	Name string
 	// Namespaces are the namespaces whose KafkaTopics may belong to this cluster.
 	Namespaces []string
-	// ReplicasEngine reports that Sluice may change replication factors.
+	// ReplicasEngine is true if Sluice may change the replication factor of this cluster's topics.
 	ReplicasEngine bool
 	// Alterable, if set, overrides Options.Alterable for this cluster.
 	Alterable *topicplan.Alterable
 }
 
-// Cached returns the settings that the manager's cache needs for built-in Kubernetes kinds. Of all ConfigMaps, the cache holds
-// only those in which the operator publishes the state of a Kafka cluster, and it drops their data to save memory.
+// Cached returns the settings that the manager's cache needs for built-in Kubernetes kinds. The cache holds only the ConfigMaps
+// with the label apiv1.LabelFacts, in which the operator publishes the observed state of a Kafka cluster. It drops their data
+// to save memory.
 func Cached() map[client.Object]cache.ByObject {
 	return map[client.Object]cache.ByObject{
 		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.Stub},
@@ -100,25 +100,25 @@ func Add(mgr ctrl.Manager, opts Options) error {
 			return fmt.Errorf("watching %T for admission: %w", obj, err)
 		}
 	}
-	totals, err := watchBudgets(context.Background(), mgr.GetCache(), opts.Policies)
+	budgets, err := watchBudgets(context.Background(), mgr.GetCache(), opts.Policies)
 	if err != nil {
 		return fmt.Errorf("watching KafkaTopics for the budgets of policies: %w", err)
 	}
 	configMaps := labelled.NewReader(mgr.GetCache(), mgr.GetAPIReader())
-	source := newCacheSource(withConfigMaps{mgr.GetCache(), configMaps})
-	source.clusters, source.policies, source.budgets = opts.Clusters, opts.Policies, totals
+	source := newCacheSource(cacheWithConfigMapData{mgr.GetCache(), configMaps})
+	source.externalClusters, source.policies, source.budgets = opts.Clusters, opts.Policies, budgets
 	v := validator{
-		source: source, live: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
+		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {
 		v.opts.NoCertificates = rule.CertificatesDisabled
 	}
-	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("creating a client for the schemas of the CRDs: %w", err)
 	}
-	served := newServedSchemas(documents.OpenAPIV3WithContext(context.Background()))
+	crdSchemas := newServedSchemas(discoveryClient.OpenAPIV3WithContext(context.Background()))
 	r := registrar{mgr: mgr, metrics: metrics.NewAdmission(ctrlmetrics.Registry), warnOnly: opts.WarnOnly}
 	for _, p := range opts.Policies {
 		r.metrics.AddPolicy(p.Name)
@@ -130,10 +130,10 @@ func Add(mgr ctrl.Manager, opts Options) error {
 		pathUser: apiv1.KindKafkaUser, pathConnector: apiv1.KindKafkaConnector, pathBridge: apiv1.KindKafkaBridge,
 		pathPVC: protection.KindPVC, pathPod: protection.KindPod, pathNamespace: protection.KindNamespace, pathCRD: protection.KindCRD,
 	} {
-		r.serve(path, kind, &handler{answers: r.answers(kind), validator: v, served: served})
+		r.serve(path, kind, &handler{responder: r.newResponder(kind), validator: v, crdSchemas: crdSchemas})
 	}
 	r.serve(pathScale, apiv1.KindKafkaNodePool, &scaleHandler{
-		answers: r.answers(apiv1.KindKafkaNodePool), cache: mgr.GetCache(), live: mgr.GetAPIReader(), validator: v,
+		responder: r.newResponder(apiv1.KindKafkaNodePool), cache: mgr.GetCache(), apiServer: mgr.GetAPIReader(), validator: v,
 	})
 	return pod.Add(mgr, r.serve)
 }
@@ -145,17 +145,17 @@ type registrar struct {
 	warnOnly bool
 }
 
-func (r registrar) answers(kind string) answers {
-	a := answers{kind: kind, refused: r.metrics.Refused, violated: r.metrics.PolicyViolated}
+func (r registrar) newResponder(kind string) responder {
+	a := responder{kind: kind, countRefusal: r.metrics.Refused, countPolicyViolation: r.metrics.PolicyViolated}
 	if r.warnOnly {
-		a.waived = r.metrics.Waived
+		a.countWaivedRefusal = r.metrics.Waived
 	}
 	return a
 }
 
 func (r registrar) serve(path, kind string, h admission.Handler) {
-	r.mgr.GetWebhookServer().Register(path, newReviewer(
-		&measured{kind: kind, clock: clock.RealClock{}, metrics: r.metrics, next: h}))
+	r.mgr.GetWebhookServer().Register(path, newReviewHandler(
+		&metricsHandler{kind: kind, clock: clock.RealClock{}, metrics: r.metrics, next: h}))
 }
 
 // addIndexes adds the indexes of the cache, which also starts their informers.
@@ -169,7 +169,7 @@ func addIndexes(ctx context.Context, informers cache.Informers) error {
 		keys  client.IndexerFunc
 	}{
 		{&apiv1.KafkaNodePool{}, indexPoolCluster, poolClusterKeys},
-		{&apiv1.KafkaNodePool{}, indexPoolPods, poolPodKeys},
+		{&apiv1.KafkaNodePool{}, indexPoolPodPrefix, poolPodPrefixKeys},
 	} {
 		err := informers.IndexField(ctx, ix.obj, ix.field, ix.keys)
 		if err != nil && !meta.IsNoMatchError(err) { // a kind that is not installed has no objects

@@ -38,9 +38,9 @@ func scheme(t *testing.T) *runtime.Scheme {
 func cached(t *testing.T, funcs interceptor.Funcs, objs ...client.Object) cacheSource {
 	t.Helper()
 	return newCacheSource(fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetric, topicMetricKeys).
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolCluster, poolClusterKeys).
-		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPods, poolPodKeys).Build())
+		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPodPrefix, poolPodPrefixKeys).Build())
 }
 
 func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
@@ -56,9 +56,9 @@ func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
 	return t
 }
 
-func TestExternalClustersListOfAlterableTopicConfigsAppliesOnlyInItsNamespaces(t *testing.T) {
+func TestSettingsOfAnExternalKafkaClusterApplyOnlyToTopicsInItsNamespaces(t *testing.T) {
 	source, own := cached(t, interceptor.Funcs{}), &topicplan.Alterable{}
-	source.clusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
+	source.externalClusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
 	for namespace, want := range map[string]*topicplan.Alterable{"kafka": own, "elsewhere": nil} {
 		if got, err := source.Topics(t.Context(), newTopic(namespace, "orders", "")); err != nil || got.Alterable != want {
 			t.Errorf("in %s: %v, %v", namespace, got.Alterable, err)
@@ -78,13 +78,15 @@ func raw(t *testing.T, obj any) runtime.RawExtension {
 	return runtime.RawExtension{Raw: data}
 }
 
-// silent returns answers that record no metrics.
-func silent(kind string) answers { return answers{kind: kind, refused: func(string, string) {}} }
+// silent returns a responder that records no metrics.
+func silent(kind string) responder {
+	return responder{kind: kind, countRefusal: func(string, string) {}}
+}
 
 func topicHandler(t *testing.T, s cacheSource) *webhook.Admission {
 	t.Helper()
 	return &webhook.Admission{Handler: &handler{
-		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: s}, served: newServedSchemas(&schemas{spec: ofSluice}),
+		responder: silent(apiv1.KindKafkaTopic), validator: validator{source: s}, crdSchemas: newServedSchemas(&schemas{spec: ofSluice}),
 	}}
 }
 
@@ -97,7 +99,7 @@ const (
 	brokenObject = `{"apiVersion":`
 )
 
-func TestValidInvalidAndUncheckableRequestsGetTheirOwnStatusCodeAndMessage(t *testing.T) {
+func TestAdmissionResponseCodeAndMessageSayWhyAKafkaTopicIsRefused(t *testing.T) {
 	t.Parallel()
 	unavailable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 		return errors.New("the cache is not synced")
@@ -173,7 +175,7 @@ func TestValidInvalidAndUncheckableRequestsGetTheirOwnStatusCodeAndMessage(t *te
 	}
 }
 
-func TestDuplicateTopicsAreFoundAcrossTheNamespacesOfACluster(t *testing.T) {
+func TestDuplicateTopicNameIsRefusedAcrossNamespacesThatShareAKafkaCluster(t *testing.T) {
 	t.Parallel()
 	shared := []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka", "team-a"}}}
 	for name, tc := range map[string]struct {
@@ -189,8 +191,8 @@ func TestDuplicateTopicsAreFoundAcrossTheNamespacesOfACluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, tc.stored)
-			s.clusters = tc.clusters
-			result, err := (validator{source: s}).change(t.Context(), newTopic("kafka", "orders", ""), nil)
+			s.externalClusters = tc.clusters
+			result, err := (validator{source: s}).validateChange(t.Context(), newTopic("kafka", "orders", ""), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -220,7 +222,7 @@ func TestAMistypedClusterLabelCausesAWarning(t *testing.T) {
 	s := cached(t, interceptor.Funcs{},
 		&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}},
 		&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: "payments"}})
-	s.clusters = []Cluster{{Name: "analytics", Namespaces: []string{"kafka"}}, {Name: "reporting", Namespaces: []string{"elsewhere"}}}
+	s.externalClusters = []Cluster{{Name: "analytics", Namespaces: []string{"kafka"}}, {Name: "reporting", Namespaces: []string{"elsewhere"}}}
 	for name, tc := range map[string]struct {
 		object, old validation.Object
 		want        string
@@ -240,7 +242,7 @@ func TestAMistypedClusterLabelCausesAWarning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result, err := (validator{source: s}).change(t.Context(), tc.object, tc.old)
+			result, err := (validator{source: s}).validateChange(t.Context(), tc.object, tc.old)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -256,13 +258,13 @@ func TestNewTopicWhoseNameCollidesInKafkaMetricsIsRefused(t *testing.T) {
 	t.Parallel()
 	s := cached(t, interceptor.Funcs{}, newTopic("kafka", "other", "a.b"))
 	v := validator{source: s}
-	result, err := v.change(t.Context(), newTopic("kafka", "x", "a_b"), nil)
+	result, err := v.validateChange(t.Context(), newTopic("kafka", "x", "a_b"), nil)
 	if err != nil || len(result.Refusals) != 1 || result.Refusals[0].Rule != "topic-metric-collision" {
 		t.Errorf("got %+v, %v", result, err)
 	}
 	created := newTopic("kafka", "x", "a_b")
 	created.Status.TopicName = "a_b"
-	if result, err = v.change(t.Context(), created, created); err != nil || len(result.Refusals) != 0 {
+	if result, err = v.validateChange(t.Context(), created, created); err != nil || len(result.Refusals) != 0 {
 		t.Errorf("what Kafka has already: got %+v, %v", result, err)
 	}
 }
@@ -305,10 +307,10 @@ func FuzzHandler(f *testing.F) {
 		f.Fatal(err)
 	}
 	reader := fake.NewClientBuilder().WithScheme(s).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetric, topicMetricKeys).Build()
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).Build()
 	h := &webhook.Admission{Handler: &handler{
-		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: newCacheSource(reader)},
-		served: newServedSchemas(&schemas{spec: ofSluice}),
+		responder: silent(apiv1.KindKafkaTopic), validator: validator{source: newCacheSource(reader)},
+		crdSchemas: newServedSchemas(&schemas{spec: ofSluice}),
 	}}
 	f.Fuzz(func(t *testing.T, object, old []byte) {
 		for _, op := range []admissionv1.Operation{admissionv1.Create, admissionv1.Update} {
@@ -337,7 +339,7 @@ func TestTopicConfigsAreValidatedAgainstTheVersionOfTheirKafka(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result, err := (validator{source: cached(t, interceptor.Funcs{}, tc.objects...)}).change(t.Context(), small, nil)
+			result, err := (validator{source: cached(t, interceptor.Funcs{}, tc.objects...)}).validateChange(t.Context(), small, nil)
 			if err != nil || len(result.Refusals) != tc.want {
 				t.Errorf("got %+v, %v; want %d refusals", result.Refusals, err, tc.want)
 			}
@@ -346,7 +348,7 @@ func TestTopicConfigsAreValidatedAgainstTheVersionOfTheirKafka(t *testing.T) {
 	broken := cached(t, interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 		return errors.New("not synced")
 	}})
-	if _, err := (validator{source: broken}).change(t.Context(), small, nil); err == nil {
+	if _, err := (validator{source: broken}).validateChange(t.Context(), small, nil); err == nil {
 		t.Error("a Kafka that cannot be read counts as one of no known version")
 	}
 }

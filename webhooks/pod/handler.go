@@ -15,18 +15,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// handler answers the admission requests for new pods, and adds the per-node (templated) volumes that their mounts refer to. It
-// never refuses a pod because of its contents, because a crashed broker could then not start again. If it cannot determine the
-// volumes, it answers with status 503, so that the pod's creator tries again.
+// handler answers the admission requests for new pods. If a pod mounts a volume that it does not have, the handler adds the
+// pod's templated volumes, which are volumes with placeholders such as {nodeId}.
+//
+// The handler never refuses a pod because of its contents, because a crashed broker could then not start again. If the handler
+// cannot determine the volumes, it answers with status 503, so that the pod's creator tries again.
 type handler struct {
-	gatherer gatherer
+	ownerReader ownerReader
 }
 
 var _ admission.Handler = (*handler)(nil)
 
-// newHandler returns a handler that reads a pod's owners from the API server, and falls back to the cache.
-func newHandler(cache, live getter) *handler {
-	return &handler{gatherer: gatherer{cache: cache, live: live, bound: defaultBound}}
+// newHandler returns a handler that reads the resources that define the volumes, such as a KafkaNodePool, from the API server.
+// It falls back to the cache.
+func newHandler(cache, apiServer getter) *handler {
+	return &handler{ownerReader: ownerReader{cache: cache, apiServer: apiServer, timeout: defaultReadTimeout}}
 }
 
 // Handle answers one request.
@@ -35,7 +38,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	defer func() {
 		if r := recover(); r != nil {
 			logger.Error(fmt.Errorf("panic: %v", r), "Recovered from a panic", "stack", string(debug.Stack()))
-			resp = unavailable(fmt.Errorf("completing the pod's volumes: a bug in Sluice: %v", r))
+			resp = refuseAsUnavailable(fmt.Errorf("completing the pod's volumes: a bug in Sluice: %v", r))
 		}
 	}()
 
@@ -43,20 +46,20 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	pod, err := readPod(req)
 	if err != nil {
 		logger.Info("Allowing an object that is not a pod", "reason", err.Error())
-		return passed("not a pod that can be completed", resource.Warning("spec", "no templated volumes added: "+err.Error()))
+		return allowPod("not a pod that can be completed", resource.Warning("spec", "no templated volumes added: "+err.Error()))
 	}
-	if len(podvolumes.Dangling(pod)) == 0 {
-		return passed("every mount names a volume")
+	if len(podvolumes.Dangling(pod)) == 0 { // a dangling mount names a volume that the pod lacks
+		return allowPod("every mount names a volume")
 	}
 	resource.Name = cmp.Or(pod.Name, pod.GenerateName) // the API server generates a name only after this webhook
 	id, err := podvolumes.Identify(pod)
 	if err != nil {
-		return passed("not a pod of a node", resource.Warning("metadata.name", "no templated volumes added: "+err.Error()))
+		return allowPod("not a pod of a node", resource.Warning("metadata.name", "no templated volumes added: "+err.Error()))
 	}
-	plan, err := h.plan(ctx, req.Namespace, pod, id)
+	plan, err := h.planVolumes(ctx, req.Namespace, pod, id)
 	if err != nil {
 		logger.Error(err, "Asking the pod's creator to try again", "pod", pod.Name)
-		return unavailable(fmt.Errorf("completing the volumes of pod %s: %w; try again", pod.Name, err))
+		return refuseAsUnavailable(fmt.Errorf("completing the volumes of pod %s: %w; try again", pod.Name, err))
 	}
 	logger.V(1).Info("Decided on the pod's volumes", "pod", pod.Name, "reason", plan.Reason,
 		"added", len(plan.Add), "outdatedMounts", len(plan.Outdated))

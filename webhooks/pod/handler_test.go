@@ -218,7 +218,7 @@ func TestWarningIdentifiesAnUnnamedPodByItsGenerateName(t *testing.T) {
 	}
 }
 
-func TestPodGetsARetryableErrorIfItsOwnersCannotBeRead(t *testing.T) {
+func TestPodIsRefusedWith503IfItsKafkaOrNodePoolCannotBeRead(t *testing.T) {
 	gr := schema.GroupResource{Group: apiv1.Group, Resource: "kafkas"}
 	empty := func(t *testing.T) getter { return reader(t) }
 	tests := map[string]struct {
@@ -244,7 +244,7 @@ func TestPodGetsARetryableErrorIfItsOwnersCannotBeRead(t *testing.T) {
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
 			h := newHandler(tt.cache(t), tt.live)
-			h.gatherer.bound = 10 * time.Millisecond
+			h.ownerReader.timeout = 10 * time.Millisecond
 			resp := h.Handle(t.Context(), request(t, broker("creds")))
 			if resp.Allowed || resp.Result.Code != http.StatusServiceUnavailable || resp.Result.Reason != metav1.StatusReasonServiceUnavailable {
 				t.Errorf("answer %+v, want a refusal with 503", resp.AdmissionResponse)
@@ -295,7 +295,7 @@ func TestJSONPatchEditsOutdatedVolumeMountsInDescendingIndexOrder(t *testing.T) 
 }
 
 // A pod that lacks volumes costs one API server read for each owner. Other pods cost no reads.
-func TestEachOwnerIsReadFromTheAPIServerAtMostOnce(t *testing.T) {
+func TestAdmittingAPodReadsItsKafkaAndNodePoolAtMostOnce(t *testing.T) {
 	full := cluster(secretTemplate("creds", "s"))
 	tests := map[string]struct {
 		cached, live []client.Object
@@ -336,14 +336,14 @@ func TestEachOwnerIsReadFromTheAPIServerAtMostOnce(t *testing.T) {
 	}
 }
 
-func TestAPIServerAndCacheReadTimeoutsTogetherFitWithinTheWebhookTimeout(t *testing.T) {
+func TestReadTimeoutsAddUpToLessThanTheWebhookTimeout(t *testing.T) {
 	h := newHandler(reader(t), hanging())
-	if got := 2 * h.gatherer.bound; got >= 5*time.Second {
+	if got := 2 * h.ownerReader.timeout; got >= 5*time.Second {
 		t.Errorf("a round of the cache and one of live reads may take %s, longer than the webhook's timeout", got)
 	}
 }
 
-func TestWarningsStayWithinTheLimitsOfTheAPIServer(t *testing.T) {
+func TestManyLongWarningsAreTruncatedToTheAPIServersLimits(t *testing.T) {
 	var many []apiv1.TemplatedVolume
 	for range 30 {
 		many = append(many, secretTemplate(strings.Repeat("ä", 500), "s"))

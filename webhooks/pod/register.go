@@ -13,11 +13,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// path is where the manager's webhook server serves the handler.
-const path = "/mutate-pod"
+// webhookPath is where the manager's webhook server serves the handler.
+const webhookPath = "/mutate-pod"
 
-// Add registers the handler through serve. It also starts the informers for the resources that define the pods' templated
-// volumes, so that the manager's cache is synced when the first pod arrives.
+// Add registers the pod webhook by calling serve. The webhook adds templated volumes, which have placeholders such as {nodeId},
+// to new pods. Add also starts the informers for the resources that define these volumes, so that the manager's cache is synced
+// when the first pod arrives.
 func Add(mgr ctrl.Manager, serve func(path, kind string, h admission.Handler)) error {
 	for _, owner := range []client.Object{
 		&apiv1.Kafka{}, &apiv1.KafkaNodePool{}, &apiv1.KafkaConnect{}, &apiv1.KafkaMirrorMaker2{},
@@ -28,6 +29,6 @@ func Add(mgr ctrl.Manager, serve func(path, kind string, h admission.Handler)) e
 			return fmt.Errorf("watching %T for the pod webhook: %w", owner, err)
 		}
 	}
-	serve(path, "Pod", newHandler(mgr.GetCache(), mgr.GetAPIReader()))
+	serve(webhookPath, "Pod", newHandler(mgr.GetCache(), mgr.GetAPIReader()))
 	return nil
 }

@@ -17,20 +17,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// respond admits a pod with a minimal JSON patch that carries out the plan, which lists the volumes to add and the outdated
-// mounts to replace or remove. The patch is built by hand, because a diff against the decoded pod would also remove the fields
-// that a newer API server has and this build does not know.
+// respond admits a pod with a minimal JSON patch. plan lists the volumes to add to the pod, and the outdated mounts to replace
+// or remove. The patch is built by hand instead of by a diff against the decoded pod. Decoding drops the fields of newer
+// Kubernetes versions, so a diff would remove them from the pod.
 func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {
 		result.Warnings = append(result.Warnings, rule.Finding{Severity: rule.Warn, Path: w.Path, Message: w.Message})
 	}
-	resp := passed(plan.Reason, resource.Warnings(result)...)
-	resp.Patches = patches(pod, plan)
+	resp := allowPod(plan.Reason, resource.Warnings(result)...)
+	resp.Patches = buildPatch(pod, plan)
 	return resp
 }
 
-func patches(pod *corev1.Pod, plan podvolumes.Plan) []jsonpatch.JsonPatchOperation {
+func buildPatch(pod *corev1.Pod, plan podvolumes.Plan) []jsonpatch.JsonPatchOperation {
 	var ops []jsonpatch.JsonPatchOperation
 	if len(plan.Add) > 0 && len(pod.Spec.Volumes) == 0 {
 		// The pod has no list to append to. An "add" of the whole list works whether spec.volumes is missing or empty (RFC
@@ -47,33 +47,33 @@ func patches(pod *corev1.Pod, plan podvolumes.Plan) []jsonpatch.JsonPatchOperati
 		if m.Init {
 			containers = "initContainers"
 		}
-		at := fmt.Sprintf("/spec/%s/%d/volumeMounts/%d", containers, m.Container, m.Index)
+		jsonPointer := fmt.Sprintf("/spec/%s/%d/volumeMounts/%d", containers, m.Container, m.Index)
 		if m.Replacement == nil {
-			ops = append(ops, jsonpatch.NewOperation("remove", at, nil))
+			ops = append(ops, jsonpatch.NewOperation("remove", jsonPointer, nil))
 		} else {
-			ops = append(ops, jsonpatch.NewOperation("replace", at, m.Replacement))
+			ops = append(ops, jsonpatch.NewOperation("replace", jsonPointer, m.Replacement))
 		}
 	}
 	switch {
-	case plan.Hash == "":
+	case plan.Hash == "": // the annotation with the hash of the added volumes stays as it is
 	case len(pod.Annotations) == 0:
 		ops = append(ops, jsonpatch.NewOperation("add", "/metadata/annotations",
 			map[string]string{apiv1.AnnotationTemplatedVolumesHash: plan.Hash}))
-	default:
+	default: // a JSON pointer escapes "/" as "~1"
 		ops = append(ops, jsonpatch.NewOperation("add",
 			"/metadata/annotations/"+strings.ReplaceAll(apiv1.AnnotationTemplatedVolumesHash, "/", "~1"), plan.Hash))
 	}
 	return ops
 }
 
-// passed lets the pod through.
-func passed(reason string, warnings ...string) admission.Response {
+// allowPod returns a response that admits the pod.
+func allowPod(reason string, warnings ...string) admission.Response {
 	return admission.Allowed(reason).WithWarnings(warnings...)
 }
 
-// unavailable refuses a pod with status 503. The code goes into the admission response, because an HTTP error from the webhook
-// itself would reach the pod's creator as a 500.
-func unavailable(err error) admission.Response {
+// refuseAsUnavailable refuses a pod with status 503. The code goes into the admission response, because an HTTP error from the
+// webhook itself would reach the pod's creator as a 500.
+func refuseAsUnavailable(err error) admission.Response {
 	return admission.Response{AdmissionResponse: admissionv1.AdmissionResponse{
 		Result: &metav1.Status{
 			Status:  metav1.StatusFailure,

@@ -10,22 +10,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
+// This file finds the value that a topic inherits for a config that the topic does not set. That default comes from a broker
+// config, which Kafka calls a synonym: log.retention.hours is a synonym of retention.ms, for example. If no synonym is set, the
+// topic inherits Kafka's built-in default.
+
 // BuiltIn returns Kafka's built-in default of a config, which is the same in all supported versions.
 func BuiltIn(config string) Value {
-	option, _ := configdef.NewestTopic(config)
-	return Value{Text: ptr.Deref(option.Default, ""), Known: option.Default != nil}
+	definition, _ := configdef.NewestTopic(config)
+	return Value{Text: ptr.Deref(definition.Default, ""), Known: definition.Default != nil}
 }
 
-// UnknownDefaults returns the default of a topic config in a cluster whose broker configs are unknown. The result is unknown
-// too, unless no broker config can change this default, in which case it is Kafka's built-in default.
+// UnknownDefaults returns the default of a topic config in a cluster whose broker configs are unknown. If the config has a
+// synonym, its default is unknown too. Otherwise the result is Kafka's built-in default, which no broker config can change.
 func UnknownDefaults(config string) Value {
-	if option, _ := configdef.NewestTopic(config); len(option.Synonyms) > 0 {
+	if definition, _ := configdef.NewestTopic(config); len(definition.Synonyms) > 0 {
 		return Value{}
 	}
 	return BuiltIn(config)
 }
 
-// DefaultsOf returns the config defaults that the topics of a Kafka inherit. kafka may be nil.
+// DefaultsOf returns the defaults that topics inherit from spec.kafka.config of a Kafka resource. kafka may be nil.
 func DefaultsOf(kafka *apiv1.Kafka) Values {
 	if kafka == nil {
 		return UnknownDefaults
@@ -40,7 +44,8 @@ func DefaultsOf(kafka *apiv1.Kafka) Values {
 	})
 }
 
-// DefaultCount returns num.partitions or default.replication.factor of a Kafka, which may be nil. Both default to 1.
+// DefaultCount returns the default number of partitions or replicas of a new topic. brokerConfig is either num.partitions or
+// default.replication.factor, both of which default to 1. If kafka is nil, the result is unknown.
 func DefaultCount(kafka *apiv1.Kafka, brokerConfig string) Value {
 	if kafka == nil {
 		return Value{}
@@ -57,18 +62,18 @@ func DefaultCount(kafka *apiv1.Kafka, brokerConfig string) Value {
 	return Value{Text: strconv.Itoa(n), Known: true, BrokerConfig: brokerConfig}
 }
 
-// DefaultsFrom returns the config defaults that topics inherit from a broker with these configs.
+// DefaultsFrom returns the defaults that topics inherit from a broker. brokerConfig looks up one config of that broker.
 func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Values {
 	return func(config string) Value {
-		option, _ := configdef.NewestTopic(config)
-		for _, synonym := range option.Synonyms {
+		definition, _ := configdef.NewestTopic(config)
+		for _, synonym := range definition.Synonyms {
 			text, set := brokerConfig(synonym.Name)
 			if !set {
 				continue
 			}
 			var v Value
 			if !configdef.HasPlaceholder(text) {
-				v = parse(config, synonym.Convert(text), Inherited)
+				v = parseValue(config, synonym.Convert(text), Inherited)
 			}
 			v.BrokerConfig = synonym.Name
 			return v
@@ -77,32 +82,38 @@ func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Value
 	}
 }
 
-// DefaultsAfter predicts the config defaults that topics inherit after the Kafka resource has been updated from old to kafka.
-// running has the defaults that the brokers report now. If the update changes a default, the new manifest's value is returned.
-// Otherwise the running value is returned, because someone may have set it as a dynamic broker config. old and kafka may be
-// nil.
+// DefaultsAfter predicts the defaults that topics inherit after the Kafka resource has been updated from old to kafka, either
+// of which may be nil. running has the defaults that the brokers currently report.
+//
+// If the update changes a default, the value in the new manifest is returned. Otherwise the running value is returned, because
+// someone may have set it as a dynamic broker config. If one of these two values is unknown, the other is returned.
 func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	return func(config string) Value {
-		v, was, now := DefaultsOf(kafka)(config), DefaultsOf(old)(config), running(config)
-		replaced := v.BrokerConfig != ""
+		newDefault, oldDefault, runningDefault := DefaultsOf(kafka)(config), DefaultsOf(old)(config), running(config)
+		updateChangesDefault := newDefault.BrokerConfig != ""
 		if old != nil {
-			replaced = v.Text != was.Text
+			updateChangesDefault = newDefault.Text != oldDefault.Text
 		}
-		if !now.Known || v.Known && replaced {
-			return v
+		if !runningDefault.Known || newDefault.Known && updateChangesDefault {
+			return newDefault
 		}
-		return now
+		return runningDefault
 	}
 }
 
-// LastingDefaults is like DefaultsAfter, except where a running default differs from the old manifest. It assumes that a
-// dynamic broker config is the cause. Such a config would override the new manifest too, so the running value is returned.
+// LastingDefaults predicts the defaults after an update as DefaultsAfter does, but assumes that dynamic broker configs outlast
+// the update. If a running default differs from the old manifest, a dynamic broker config is taken to be the cause. That config
+// would override the new manifest too, so the running value is returned.
+//
+// For example, the brokers report a retention of 30 days, and the manifest changes from 7 days to 1 day. DefaultsAfter predicts
+// 1 day, and LastingDefaults predicts 30 days.
 func LastingDefaults(running Values, old, kafka *apiv1.Kafka) Values {
-	after := DefaultsAfter(running, old, kafka)
+	afterUpdate := DefaultsAfter(running, old, kafka)
 	return func(config string) Value {
-		if now := running(config); now.Known && (old == nil || now.Text != DefaultsOf(old)(config).Text) {
-			return now
+		if runningDefault := running(config); runningDefault.Known &&
+			(old == nil || runningDefault.Text != DefaultsOf(old)(config).Text) {
+			return runningDefault
 		}
-		return after(config)
+		return afterUpdate(config)
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // BuiltIn and DefaultsOf take no version, which is right only while this holds.
-func TestAllKafkaVersionsHaveTheSameDefaultsAndSynonyms(t *testing.T) {
+func TestTopicConfigDefaultsAndBrokerSynonymsAreTheSameInAllKafkaVersions(t *testing.T) {
 	t.Parallel()
 	for _, name := range configdef.TopicNames() {
 		newest, _ := configdef.NewestTopic(name)
@@ -24,7 +24,7 @@ func TestAllKafkaVersionsHaveTheSameDefaultsAndSynonyms(t *testing.T) {
 	}
 }
 
-func TestTopicsInheritBrokerConfigs(t *testing.T) {
+func TestTopicConfigDefaultsAreDerivedFromTheBrokerConfigs(t *testing.T) {
 	t.Parallel()
 	broker := map[string]string{"log.roll.hours": " 2", "message.max.bytes": "5000", "log.retention.minutes": "-5", "compression.type": "${env:CODEC}"}
 	defaults := effective.DefaultsFrom(func(name string) (string, bool) { return broker[name], broker[name] != "" })

@@ -8,6 +8,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// This file determines which operator applies the KafkaTopics of a cluster: Strimzi's Topic Operator or Sluice. The two treat
+// topic configs differently. With an annotation on the Kafka, a user can hand over to Sluice either only the topics, or the
+// whole cluster including its topics.
+
 // Operator identifies the operator that applies KafkaTopics to a cluster.
 type Operator int
 
@@ -24,8 +28,9 @@ const (
 	Strimzi
 )
 
-// OperatorOf returns who manages the topics of a Kafka, which may be nil. Strimzi deploys its Topic Operator only for a cluster
-// that it runs, and Sluice then leaves the topics to that operator, even if the Kafka is annotated for Sluice to manage them.
+// OperatorOf returns the operator that manages the topics of a Kafka, which may be nil. Strimzi deploys its Topic Operator only
+// for a cluster that Strimzi runs. If that Topic Operator is deployed, Sluice leaves the topics alone, even if they have been
+// handed over to Sluice.
 func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
 	switch {
 	case kafka == nil:
@@ -38,21 +43,23 @@ func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
 	return Nobody
 }
 
-// AssumedOperator is OperatorOf for callers that see only the Kafka, and not its pods. It assumes that Strimzi runs the
-// cluster, unless the Kafka is annotated for Sluice to run it and its status reports none of Strimzi's pods.
+// AssumedOperator is OperatorOf for callers that see only the Kafka resource, and not its pods. It assumes that Strimzi runs
+// the cluster until the Kafka has been handed over to Sluice and its status reports none of Strimzi's pods.
 func AssumedOperator(kafka *apiv1.Kafka) Operator {
-	return OperatorOf(kafka, !kafka.HandedOver() || reportsStrimzi(kafka))
+	return OperatorOf(kafka, !kafka.HandedOver() || statusReportsStrimziPods(kafka))
 }
 
-// Guarded reports whether Sluice alone writes to the topics of a Kafka, which may be nil. It is not enough that the spec no
-// longer asks for Strimzi's Topic Operator. That operator keeps running until Strimzi has reconciled the new spec, so a Kafka
-// that Strimzi runs must be neither paused nor behind its current generation.
+// Guarded reports whether Sluice is the only operator that writes to the topics of a Kafka, which may be nil.
+//
+// Removing Strimzi's Topic Operator from the spec is not enough, because the Topic Operator keeps running until Strimzi has
+// reconciled the new spec. So if Strimzi runs the cluster, Guarded is false while the reconciliation is paused, and while
+// status.observedGeneration is behind the Kafka's generation.
 func Guarded(kafka *apiv1.Kafka) bool {
 	if AssumedOperator(kafka) != Sluice {
 		return false
 	}
 	if kafka.HandedOver() {
-		return !reportsStrimzi(kafka)
+		return !statusReportsStrimziPods(kafka)
 	}
 	observed := kafka.Status.ObservedGeneration
 	return !apiv1.Paused(kafka) && (observed == 0 || observed >= kafka.Generation)
@@ -75,16 +82,16 @@ func IsTopicOf(t *apiv1.KafkaTopic, kafka *apiv1.Kafka) bool {
 	return t.Labels[apiv1.LabelCluster] == kafka.Name && (t.Namespace == kafka.Namespace || t.Namespace == WatchedNamespace(kafka))
 }
 
-// reportsStrimzi reports whether the cluster controller has found Strimzi's pods in a cluster that is annotated for Sluice.
-func reportsStrimzi(kafka *apiv1.Kafka) bool {
+// statusReportsStrimziPods reports whether Sluice has found Strimzi's pods in a cluster that has been handed over to Sluice.
+func statusReportsStrimziPods(kafka *apiv1.Kafka) bool {
 	return slices.ContainsFunc(kafka.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Reason == apiv1.ReasonStrimziPodSetExists || c.Reason == apiv1.ReasonStrimziPodsRemain || c.Reason == apiv1.ReasonStrimziEntityOperatorRuns
 	})
 }
 
-// MayBeManaged reports whether any operator may apply a resource; false for nil. Sluice also ignores a KafkaTopic whose
-// annotation strimzi.io/managed is a variant such as "False", but Strimzi requires exactly "false"
-// (TopicOperatorUtil.isManaged). So only that exact text rules out both operators.
+// MayBeManaged reports whether Sluice or Strimzi may apply a KafkaTopic. It is false for nil, and if the annotation
+// strimzi.io/managed is exactly "false". Sluice also honors other spellings, such as "False", but Strimzi does not
+// (TopicOperatorUtil.isManaged), and would still apply the resource.
 func MayBeManaged(t *apiv1.KafkaTopic) bool {
 	return t != nil && t.Annotations[apiv1.AnnotationManaged] != "false"
 }

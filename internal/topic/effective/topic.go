@@ -7,8 +7,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Cluster is what the effective values of a topic depend on, besides its resource.
+// This file finds the effective config values of one topic, which are the values that Kafka applies to it. They are either
+// predicted from the KafkaTopic resource, or taken from what Kafka reports.
+
+// Cluster has the properties of a Kafka cluster that affect the config values of its topics.
 type Cluster struct {
+	// Defaults are the values that a topic inherits for the configs that it does not set.
 	Defaults Values
 	Operator Operator
 	// Alterable are the configs that Sluice may change.
@@ -32,12 +36,12 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 		if err != nil {
 			return Value{Source: Own}
 		}
-		return parse(config, text, Own)
+		return parseValue(config, text, Own)
 	}
 }
 
-// Present returns the values that a topic has now, as far as they can be told from its resource. Unlike Of, it also reads the
-// warnings in the status, which name the configs that Sluice has found on the topic and left unchanged. Their values are
+// Present returns the current values of a topic, as far as its resource reveals them. Unlike Of, it also reads the warnings in
+// the status, which name the configs that Sluice has found in Kafka and left unchanged. The values of those configs are
 // unknown.
 func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	values := c.Of(t)
@@ -49,33 +53,41 @@ func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Update returns the config values of a topic before and after its resource is updated from old, which may be nil, to t.
-// present has the topic's current values. Both results are equal for a config that the update does not affect. If the cluster's
-// default changes at the same time, an inherited config has the new default in both results, because that change is caused by
-// the Kafka resource and not by this update.
+// Update predicts the config values of a topic before and after its resource is updated from old, which may be nil, to t. It
+// changes nothing. present has the topic's current values. For a config that the update does not affect, before and after are
+// equal.
+//
+// If the cluster's default changes at the same time, a config that stays inherited has the new default in both results, because
+// the Kafka resource causes that change, and this update does not.
 func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
-	present, desired := cached(present), cached(c.Of(t))
+	present, desired := withCache(present), withCache(c.Of(t))
 	before = func(config string) Value {
-		was := present(config)
-		if v := desired(config); was.Source == Inherited && v.Source == Inherited && v.Known {
-			return v
+		current := present(config)
+		if wanted := desired(config); current.Source == Inherited && wanted.Source == Inherited && wanted.Known {
+			return wanted
 		}
-		return was
+		return current
 	}
 	return before, func(config string) Value {
-		was, v := before(config), desired(config)
-		invalid := v.Source == Own && !v.Known
-		kept := was.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) || c.Operator != Strimzi && topicplan.ListedAgain(old, t, config)
-		if v.Source == Unmanaged || invalid || v.Source == Inherited && kept {
-			return was
+		current, wanted := before(config), desired(config)
+		isInvalid := wanted.Source == Own && !wanted.Known
+		// A config that the spec does not set is normally reset to the default. The reset is skipped in three cases:
+		//   - The config is already inherited.
+		//   - The config controls tiered storage, which Sluice never resets (NeverReset).
+		//   - The update removes the annotation that told Sluice to keep the config. Sluice restores the annotation
+		//     (ListedAgain).
+		skipsReset := current.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) ||
+			c.Operator != Strimzi && topicplan.ListedAgain(old, t, config)
+		if wanted.Source == Unmanaged || isInvalid || wanted.Source == Inherited && skipsReset {
+			return current
 		}
-		return v
+		return wanted
 	}
 }
 
-// cached returns Values that look up each config only once, because a comparison of two sets of values asks for the same few
+// withCache returns Values that look up each config only once, because a comparison of two sets of values asks for the same few
 // configs dozens of times. The result is not safe for concurrent use.
-func cached(values Values) Values {
+func withCache(values Values) Values {
 	known := make(map[string]Value)
 	return func(config string) Value {
 		v, found := known[config]
@@ -90,31 +102,32 @@ func cached(values Values) Values {
 // Observed returns the values of a topic as Kafka reports them.
 func Observed(configs observed.TopicConfigs) Values {
 	return func(config string) Value {
-		switch c, shown := configs[config]; {
-		case !shown:
+		switch c, reported := configs[config]; {
+		case !reported:
 			return UnknownDefaults(config)
 		case c.Own:
-			return parse(config, c.Value, Own)
+			return parseValue(config, c.Value, Own)
 		default:
-			return parse(config, c.Value, Inherited)
+			return parseValue(config, c.Value, Inherited)
 		}
 	}
 }
 
-// Brokers has the defaults of a running cluster, with one element for each group of brokers that have the same defaults. Each
-// broker applies its own defaults to its replicas, so a change is harmless only if it is harmless on all of them.
+// Brokers has the topic defaults of a running cluster, with one element for each group of brokers that have the same defaults.
+// Normally there is only one group. Each broker applies its own defaults to its replicas, so a config change is harmless only
+// if it is harmless in every group.
 type Brokers []Values
 
 // Observed returns the values of a topic on the group of brokers b[i]. configs is Kafka's description of the topic, whose
-// inherited values come from whichever broker answered. If the brokers differ, those values are therefore replaced with the
-// defaults of b[i].
+// inherited values are the defaults of whichever broker answered. These values are replaced with the defaults of b[i] if there
+// are several groups of brokers, or if the description lacks a value.
 func (b Brokers) Observed(i int, configs observed.TopicConfigs) Values {
 	described := Observed(configs)
 	return func(config string) Value {
 		v := described(config)
 		if v.Source == Inherited && (len(b) > 1 || !v.Known) {
-			if byDefault := b[i](config); byDefault.Known {
-				return Value{Text: byDefault.Text, Known: true}
+			if brokerDefault := b[i](config); brokerDefault.Known {
+				return Value{Text: brokerDefault.Text, Known: true}
 			}
 		}
 		return v

@@ -19,9 +19,9 @@ type Source int
 
 // Sources of a value.
 const (
-	// Inherited is the default of the cluster.
+	// Inherited means that the topic has the cluster's default.
 	Inherited Source = iota
-	// Own is set on the topic.
+	// Own means that the config is set on the topic itself.
 	Own
 	// Unmanaged means that the operator leaves the config alone, so the topic keeps whatever value it has in Kafka.
 	Unmanaged
@@ -69,7 +69,7 @@ func (v Values) RetentionApplies() bool {
 // Unlimited is the result of Value.Limit for a retention of -1.
 const Unlimited = math.MaxInt64
 
-// Limit parses a known retention value. A negative number means Unlimited.
+// Limit returns the value of a config such as retention.ms as a number. It returns Unlimited for a negative or unknown value.
 func (v Value) Limit() int64 {
 	n, err := strconv.ParseInt(v.Text, 10, 64)
 	if err != nil || n < 0 {
@@ -84,11 +84,12 @@ func (v Value) Has(item string) bool { return slices.Contains(configdef.Items(v.
 // True reports whether a boolean is known to be true.
 func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
 
-// parse converts the text of a config to a Value. The Value is unknown if Kafka could not read the text, as with a placeholder.
-// A number that is out of range is accepted, because hosted Kafka services have their own ranges.
-func parse(config, text string, source Source) Value {
-	if option, ok := configdef.NewestTopic(config); ok {
-		if err := option.Check(text); errors.Is(err, configdef.ErrType) || err != nil && option.Type == configdef.List {
+// parseValue converts the text of a config to a Value. The Value is unknown if Kafka could not parse the text, as with a
+// placeholder such as ${env:RETENTION}. A number that is out of range is accepted, because hosted Kafka services have their own
+// ranges.
+func parseValue(config, text string, source Source) Value {
+	if definition, ok := configdef.NewestTopic(config); ok {
+		if err := definition.Check(text); errors.Is(err, configdef.ErrType) || err != nil && definition.Type == configdef.List {
 			return Value{Source: source}
 		}
 	}

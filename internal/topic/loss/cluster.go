@@ -12,6 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
+// This file reads the topics of a running Kafka cluster, in order to count the records that a Change would delete. A Change is
+// a config change that can delete records, such as a shorter retention.ms, or the deletion of a topic.
+
 // Admin is the part of the Kafka client that is needed to count lost records. All its methods are read-only.
 type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
@@ -24,12 +27,12 @@ type Admin interface {
 	observed.GroupReader
 }
 
-// Cluster has the topics of a running Kafka.
+// Cluster is a snapshot of the topics in a running Kafka cluster. Read creates it.
 type Cluster struct {
 	// Partitions maps topic names to their partitions. Topics that the user may not describe are missing.
 	Partitions map[string][]observed.Partition
-	// Configs maps topic names to their configs, or to the error from reading them. It has the topics whose configs Read
-	// requested, except for those that Kafka says do not exist.
+	// Configs maps topic names to their configs, or to the error from reading them. It has only the topics whose configs Read
+	// requested, without those that do not exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
 	// Defaults are the config defaults that topics inherit. DefaultsErr explains why some of them may be unknown.
 	Defaults    effective.Brokers
@@ -38,9 +41,9 @@ type Cluster struct {
 	admin Admin
 }
 
-// Read reads the partitions of all topics, and the configs of the named ones. If all is true, it reads the configs of the other
-// topics too.
-func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster, error) {
+// Read reads the partitions of all topics, and the configs of the named topics. If includeOtherTopics is true, it reads the
+// configs of all topics.
+func Read(ctx context.Context, admin Admin, topics []string, includeOtherTopics bool) (*Cluster, error) {
 	partitions, err := admin.ListedPartitions(ctx)
 	if err != nil {
 		return nil, err
@@ -50,7 +53,7 @@ func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster
 		c.Partitions[p.Topic] = append(c.Partitions[p.Topic], p)
 	}
 	topics = slices.Clone(topics)
-	if all {
+	if includeOtherTopics {
 		topics = slices.AppendSeq(topics, maps.Keys(c.Partitions))
 	}
 	slices.Sort(topics)
@@ -60,13 +63,13 @@ func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster
 	maps.DeleteFunc(c.Configs, func(_ string, v observed.Value[observed.TopicConfigs]) bool {
 		return errors.Is(v.Err(), observed.ErrInvalidTopic)
 	})
-	c.Defaults, c.DefaultsErr = ReadDefaults(ctx, admin, c.inherited())
+	c.Defaults, c.DefaultsErr = ReadDefaults(ctx, admin, c.defaultsFromTopics())
 	return c, nil
 }
 
-// inherited derives the cluster's defaults from the values that the described topics inherit. It is the fallback if the
-// brokers' own configs cannot be read.
-func (c *Cluster) inherited() effective.Values {
+// defaultsFromTopics derives the cluster's defaults from the inherited values in c.Configs. It is the fallback if the brokers'
+// own configs cannot be read.
+func (c *Cluster) defaultsFromTopics() effective.Values {
 	inherited := observed.TopicConfigs{}
 	for _, topic := range c.Configs {
 		configs, _ := topic.Get()
@@ -81,11 +84,11 @@ func (c *Cluster) inherited() effective.Values {
 
 // Count returns, for each list of changes, how many records and bytes it would delete and which consumer groups it affects. All
 // lists are counted together, with batched requests to each broker, so there is no separate request for each change.
-func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) []*Figures {
-	o := c.observe(ctx, clk, slices.Concat(lists...))
-	figures := make([]*Figures, len(lists))
-	for i, changes := range lists {
-		if reason := c.uncountable(changes); reason != "" {
+func (c *Cluster) Count(ctx context.Context, clk clock.Clock, changeLists [][]Change) []*Figures {
+	o := c.observe(ctx, clk, slices.Concat(changeLists...))
+	figures := make([]*Figures, len(changeLists))
+	for i, changes := range changeLists {
+		if reason := c.explainWhyUncountable(changes); reason != "" {
 			figures[i] = NotCounted(reason)
 		} else {
 			figures[i] = o.count(changes)
@@ -94,8 +97,9 @@ func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) 
 	return figures
 }
 
-// Unchecked returns why some topics could not be checked against a change of the cluster's defaults, or "" if all were checked.
-// Kafka silently omits from its metadata the topics that the user may not describe.
+// Unchecked explains why the snapshot may lack some topics or their configs, or returns "" if it is complete. That matters for
+// a change of the cluster's defaults, which can affect every topic. Kafka silently omits from its metadata the topics that the
+// user may not describe.
 func (c *Cluster) Unchecked(ctx context.Context) string {
 	switch pattern, err := c.admin.HiddenPattern(ctx); {
 	case errors.Is(err, observed.ErrAuthorization):
@@ -115,18 +119,18 @@ func (c *Cluster) Unchecked(ctx context.Context) string {
 	return ""
 }
 
-// uncountable returns why the records that these changes delete cannot be counted, or "" if they can. Changes of topics that do
-// not exist are ignored, as long as at least one of the topics exists.
-func (c *Cluster) uncountable(changes []Change) string {
+// explainWhyUncountable returns why the records that these changes delete cannot be counted, or "" if they can. Changes of
+// topics that do not exist are ignored, as long as at least one of the topics exists.
+func (c *Cluster) explainWhyUncountable(changes []Change) string {
 	reason := "this cluster has no such topic"
 	for _, change := range changes {
-		if _, _, err := change.retention(); err != nil {
+		if _, _, err := change.tightenedRetention(); err != nil {
 			return err.Error()
 		}
 		switch _, mayExist := c.Configs[change.Topic]; {
 		case len(c.Partitions[change.Topic]) > 0:
 			reason = ""
-		case mayExist:
+		case mayExist: // the metadata omits the topic, but Kafka did not say that it does not exist
 			return "the user lacks DESCRIBE on the topic " + change.Topic
 		}
 	}

@@ -43,8 +43,8 @@ type Change struct {
 	Topic    string
 	Config   string
 	From, To effective.Value
-	// Likely reports that records are deleted if each unknown default is Kafka's built-in one. If Likely is false, a loss is
-	// merely possible.
+	// Likely reports that records are deleted if each unknown default is Kafka's built-in default, as it normally is. If Likely
+	// is false, a loss is merely possible, depending on the config values that are unknown.
 	Likely bool
 	// CleanupPolicy, RetentionMs and RetentionBytes are the values after the change.
 	CleanupPolicy, RetentionMs, RetentionBytes effective.Value
@@ -53,22 +53,25 @@ type Change struct {
 // Evident reports whether both values of the config are known, and records are likely to be deleted.
 func (c Change) Evident() bool { return c.Likely && c.From.Known && c.To.Known }
 
-// Compare returns the changes of a topic that can delete records. A config whose Value is the same before and after counts as
-// unchanged, even if that Value is unknown.
+// Compare compares a topic's config values before and after an update, and returns the changes that can delete records. A
+// config whose Value is the same before and after counts as unchanged, even if that Value is unknown.
 func Compare(topic string, before, after effective.Values) []Change {
 	var changes []Change
-	for _, c := range causes {
+	for _, c := range lossChecks {
 		from, to := before(c.config), after(c.config)
-		if from == to || !mayLose(c.loses, before, after) {
+		if from == to || !mayLoseRecords(c.loses, before, after) {
 			continue
 		}
-		guessable := from.Known || from.Source == effective.Inherited
+		// A loss can be Likely only if the previous value is known, or is an inherited default, which is probably Kafka's
+		// built-in default.
+		mayBeLikely := from.Known || from.Source == effective.Inherited
 		if c.cause == RemoteStorageDeleted && !after(deleteOnDisable).True() {
-			guessable = false // Kafka refuses this change as long as remote.log.delete.on.disable is not true
+			mayBeLikely = false // Kafka refuses this change as long as remote.log.delete.on.disable is not true
 		}
 		changes = append(changes, Change{
 			Cause: c.cause, Topic: topic, Config: c.config, From: from, To: to,
-			Likely:        guessable && c.loses(assuming(effective.BuiltIn, before), assuming(effective.BuiltIn, after)),
+			Likely: mayBeLikely &&
+				c.loses(replaceUnknown(effective.BuiltIn, before), replaceUnknown(effective.BuiltIn, after)),
 			CleanupPolicy: after(effective.CleanupPolicy), RetentionMs: after(effective.RetentionMs), RetentionBytes: after(effective.RetentionBytes),
 		})
 	}
@@ -80,7 +83,8 @@ func Compare(topic string, before, after effective.Values) []Change {
 	return changes
 }
 
-// Merge combines the results of several comparisons of one topic. Of the changes with the same cause, it keeps the worst.
+// Merge combines the results of several comparisons of one topic. Of two changes with the same cause, it keeps the worse: a
+// likely loss is worse than a possible loss, and otherwise the lower new limit is worse.
 func Merge(changes, more []Change) []Change {
 	for _, c := range more {
 		switch i := slices.IndexFunc(changes, func(other Change) bool { return other.Cause == c.Cause }); {
@@ -93,30 +97,34 @@ func Merge(changes, more []Change) []Change {
 	return changes
 }
 
-// causes lists the config changes that delete records, following UnifiedLog.deleteOldSegments and LogCleanerManager in Kafka.
-// The loses functions are only called with known values.
-var causes = []struct {
+// lossChecks lists the config changes that delete records, following UnifiedLog.deleteOldSegments and LogCleanerManager in
+// Kafka. Each loses function reports whether going from before to after deletes records, and is only called with known values.
+var lossChecks = []struct {
 	cause  Cause
 	config string
 	loses  func(before, after effective.Values) bool
 }{
-	{ShorterRetention, effective.RetentionMs, lowers(effective.RetentionMs, effective.Values.RetentionApplies)},
-	{SmallerRetention, effective.RetentionBytes, lowers(effective.RetentionBytes, effective.Values.RetentionApplies)},
+	{ShorterRetention, effective.RetentionMs, lowersLimit(effective.RetentionMs, effective.Values.RetentionApplies)},
+	{SmallerRetention, effective.RetentionBytes, lowersLimit(effective.RetentionBytes, effective.Values.RetentionApplies)},
 	{DeletionEnabled, effective.CleanupPolicy, enablesDeletion},
 	{DeletionEnabled, effective.RemoteStorage, func(before, after effective.Values) bool {
 		return !after(effective.CleanupPolicy).Has(effective.Delete) && enablesDeletion(before, after)
 	}},
-	{CompactionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool { return compacts(after) && !compacts(before) }},
-	{ShorterHistory, effective.CompactionLag, lowers(effective.CompactionLag, compacts)},
-	{ShorterTombstones, effective.TombstoneRetention, lowers(effective.TombstoneRetention, compacts)},
+	{CompactionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool {
+		return isCompacted(after) && !isCompacted(before)
+	}},
+	{ShorterHistory, effective.CompactionLag, lowersLimit(effective.CompactionLag, isCompacted)},
+	{ShorterTombstones, effective.TombstoneRetention, lowersLimit(effective.TombstoneRetention, isCompacted)},
 	{RemoteStorageDeleted, effective.RemoteStorage, func(before, after effective.Values) bool {
 		return before(effective.RemoteStorage).True() && !after(effective.RemoteStorage).True()
 	}},
 }
 
-func lowers(limit string, applies func(effective.Values) bool) func(before, after effective.Values) bool {
+// lowersLimit returns a function for lossChecks. That function reports whether limitConfig is lowered on a topic for which it
+// has an effect. For example, retention.ms has no effect on a topic that is only compacted.
+func lowersLimit(limitConfig string, hasEffect func(effective.Values) bool) func(before, after effective.Values) bool {
 	return func(before, after effective.Values) bool {
-		return after(limit).Limit() < before(limit).Limit() && applies(after)
+		return after(limitConfig).Limit() < before(limitConfig).Limit() && hasEffect(after)
 	}
 }
 
@@ -125,16 +133,17 @@ func enablesDeletion(before, after effective.Values) bool {
 	return limited && after.RetentionApplies() && !before.RetentionApplies()
 }
 
-func compacts(values effective.Values) bool {
+func isCompacted(values effective.Values) bool {
 	return values(effective.CleanupPolicy).Has(effective.Compact)
 }
 
-// mayLose reports whether records are lost in the worst case for the unknown values, in which the topic kept all records before
-// the change and keeps none after it. Tiered storage is tried both on and off, because either can be worse.
-func mayLose(loses func(before, after effective.Values) bool, before, after effective.Values) bool {
-	for _, was := range keepsAll {
-		for _, is := range deletesAll {
-			if loses(assuming(was, before), assuming(is, after)) {
+// mayLoseRecords reports whether records are lost if the unknown values turn out as badly as possible. The unknown values are
+// assumed to keep all records before the change, and to delete all records after it. Tiered storage is tried both on and off,
+// because either can be worse.
+func mayLoseRecords(losesRecords func(before, after effective.Values) bool, before, after effective.Values) bool {
+	for _, assumedBefore := range valuesThatKeepAll {
+		for _, assumedAfter := range valuesThatDeleteAll {
+			if losesRecords(replaceUnknown(assumedBefore, before), replaceUnknown(assumedAfter, after)) {
 				return true
 			}
 		}
@@ -142,8 +151,8 @@ func mayLose(loses func(before, after effective.Values) bool, before, after effe
 	return false
 }
 
-// assuming returns values in which each unknown value is replaced by the assumed value.
-func assuming(assumed, values effective.Values) effective.Values {
+// replaceUnknown returns values, with each unknown value taken from assumed instead.
+func replaceUnknown(assumed, values effective.Values) effective.Values {
 	return func(config string) effective.Value {
 		if v := values(config); v.Known {
 			return v
@@ -152,17 +161,18 @@ func assuming(assumed, values effective.Values) effective.Values {
 	}
 }
 
+// The worst-case values that mayLoseRecords assumes before and after a change.
 var (
-	keepsAll = withAndWithoutTiers(map[string]string{
+	valuesThatKeepAll = withTieredStorageOnAndOff(map[string]string{
 		effective.RetentionMs: "-1", effective.RetentionBytes: "-1", effective.CompactionLag: "-1", effective.TombstoneRetention: "-1",
 	})
-	deletesAll = withAndWithoutTiers(map[string]string{
+	valuesThatDeleteAll = withTieredStorageOnAndOff(map[string]string{
 		effective.RetentionMs: "0", effective.RetentionBytes: "0", effective.CompactionLag: "0", effective.TombstoneRetention: "0",
 		effective.CleanupPolicy: "compact,delete",
 	})
 )
 
-func withAndWithoutTiers(values map[string]string) (both []effective.Values) {
+func withTieredStorageOnAndOff(values map[string]string) (both []effective.Values) {
 	for _, tiered := range []string{"true", "false"} {
 		both = append(both, func(config string) effective.Value {
 			if config == effective.RemoteStorage {

@@ -36,7 +36,7 @@ func TestLossEstimateNeverUnderstatesAConsumerGroupsUnreadRecords(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := &observation{logs: map[string][]*partitionLog{}, readers: map[string][]*reader{}}
+			o := &observation{logs: map[string][]*partitionLog{}, groups: map[string][]*groupPosition{}}
 			for _, topic := range []string{"a", "b"} { // each has 100 records in 1,000 bytes
 				o.logs[topic] = []*partitionLog{{bytes: observed.Known[int64](1000), offsets: map[int64]observed.Value[observed.Offset]{
 					observed.StartOfLog: observed.Known(observed.Offset{}), observed.EndOfLog: observed.Known(observed.Offset{Offset: 100}),

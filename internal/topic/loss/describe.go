@@ -8,16 +8,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file builds the parts of a message about a Change, which is a config change or a topic deletion that can delete records.
+
 // Transition says how the value changes: "drops from 7 days to 7 seconds".
 func (c Change) Transition() string {
 	verb := "changes"
 	if c.From.Known && c.To.Known && c.Config != effective.CleanupPolicy && c.Config != effective.RemoteStorage {
 		verb = "drops"
 	}
-	return fmt.Sprintf("%s from %s to %s", verb, c.describe(c.From), c.describe(c.To))
+	return fmt.Sprintf("%s from %s to %s", verb, c.describeValue(c.From), c.describeValue(c.To))
 }
 
-func (c Change) describe(v effective.Value) string {
+func (c Change) describeValue(v effective.Value) string {
 	switch {
 	case !v.Known && v.Source == effective.Inherited:
 		return fmt.Sprintf("the cluster's default (unknown here, normally %s)", effective.Describe(c.Config, effective.BuiltIn(c.Config).Text))
@@ -29,7 +31,8 @@ func (c Change) describe(v effective.Value) string {
 	return effective.Describe(c.Config, v.Text)
 }
 
-// Consequence says what Kafka does after the change: "Kafka will delete older records".
+// Consequence says what Kafka does after the change: "Kafka will delete older records". It says "may" instead of "will" if the
+// loss depends on values that are unknown.
 func (c Change) Consequence() string {
 	text := "Kafka will "
 	if !c.From.Known || !c.To.Known || !c.Likely || c.CleanupPolicy.Source == effective.Unmanaged {
@@ -41,7 +44,7 @@ func (c Change) Consequence() string {
 	case SmallerRetention:
 		return text + "delete the oldest records of each larger partition"
 	case DeletionEnabled:
-		return text + "delete records " + c.limits()
+		return text + "delete records " + c.describeRetentionLimits()
 	case CompactionEnabled:
 		return text + "delete all but the latest record of each key"
 	case ShorterHistory:
@@ -55,7 +58,7 @@ func (c Change) Consequence() string {
 	}
 }
 
-func (c Change) limits() string {
+func (c Change) describeRetentionLimits() string {
 	var limits []string
 	if ms := c.RetentionMs.Limit(); ms < effective.Unlimited {
 		limits = append(limits, "older than "+words.Milliseconds(ms))

@@ -8,7 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Figures say how much a change deletes. They are part of the JSON output of `sluice validate`.
+// Figures say how many records and bytes a config change or a topic deletion would delete, and which consumer groups are
+// affected. They are part of the JSON output of `sluice validate`.
 type Figures struct {
 	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
 	Records *Amount `json:"records,omitempty"`
@@ -19,7 +20,8 @@ type Figures struct {
 	// NewestRecord and BeingWritten are set only if the change deletes a whole topic.
 	NewestRecord time.Time `json:"newestRecord,omitzero"`
 	BeingWritten bool      `json:"beingWritten,omitempty"`
-	Unknown      []Unknown `json:"unknown,omitempty"`
+	// Unknown lists the figures that could not be determined.
+	Unknown []Unknown `json:"unknown,omitempty"`
 }
 
 // Amount is a number of records or bytes. Value is an upper bound, unless Estimate is set.
@@ -31,12 +33,13 @@ type Amount struct {
 // Group is a consumer, share or Streams group of the topic.
 type Group struct {
 	Name string `json:"name"`
-	// Unread is an upper bound of the deleted records that lie past its committed offsets; nil if it has committed none.
+	// Unread is an upper bound for the deleted records that the group has not read, judging by its committed offsets. It is nil
+	// if the group has no committed offsets.
 	Unread *int64 `json:"unread,omitempty"`
 	// Active reports that a member is assigned a partition of the topic.
 	Active bool `json:"active"`
-	// Uncertain reports that it is unknown whether a lower retention.bytes deletes records which the group has not read, so
-	// Unread counts its whole lag.
+	// Uncertain reports that records are deleted by retention.bytes, so it is unknown up to which offset they are deleted.
+	// Unread then counts the group's whole lag in those partitions.
 	Uncertain bool `json:"uncertain,omitempty"`
 }
 
@@ -46,10 +49,11 @@ type Unknown struct {
 	Reason string `json:"reason"`
 }
 
-// Figure names a part of Figures.
+// Figure names a part of Figures that can be unknown.
 type Figure string
 
-// Figures that can be unknown.
+// Values of Figure. WriteFigure stands for NewestRecord and BeingWritten. TopicFigure means that some topics could not be
+// checked.
 const (
 	AllFigures  Figure = "all"
 	ByteFigure  Figure = "bytes"
@@ -67,9 +71,9 @@ var unknownTexts = map[Figure]string{
 // NotCounted returns figures that are all unknown.
 func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{AllFigures, reason}}} }
 
-// Incomplete returns the figures to report if the change may also affect topics that could not be checked; reason says why they
-// could not. The amounts become estimates, because they are no longer upper bounds. If no affected records were found, all
-// figures become unknown, because the unchecked topics may still lose records.
+// Incomplete returns a copy of the figures for a change that may also affect topics that could not be checked. reason says why
+// those topics could not be checked. The amounts become estimates, because the real loss may be larger. If no affected records
+// were found, all figures become unknown, because the unchecked topics may still lose records.
 func (f *Figures) Incomplete(reason string) *Figures {
 	if f.Records == nil || f.Records.Value == 0 {
 		return NotCounted(reason)
@@ -83,17 +87,17 @@ func (f *Figures) Incomplete(reason string) *Figures {
 	return &partial
 }
 
-// Describe returns the figures as the clauses of a message.
+// Describe returns the figures as clauses for a message, separated by semicolons.
 func (f *Figures) Describe(now time.Time) string {
 	var clauses []string
-	var scope string
+	var scopeSuffix string
 	if slices.ContainsFunc(f.Unknown, func(u Unknown) bool { return u.Figure == TopicFigure }) {
-		scope = " in the topics that could be checked"
+		scopeSuffix = " in the topics that could be checked"
 	}
 	if f.Records != nil && f.Records.Value == 0 {
 		clauses = append(clauses, "right now no records are affected")
-	} else if amounts := f.amounts(); amounts != "" {
-		clauses = append(clauses, "right now that is "+amounts+scope)
+	} else if amounts := f.describeAmounts(); amounts != "" {
+		clauses = append(clauses, "right now that is "+amounts+scopeSuffix)
 	}
 	switch {
 	case f.BeingWritten:
@@ -108,7 +112,7 @@ func (f *Figures) Describe(now time.Time) string {
 			clauses = append(clauses, "-o json lists "+words.Count(len(f.Groups)-i, "more group"))
 			break
 		}
-		clauses = append(clauses, g.describe(scope))
+		clauses = append(clauses, g.describe(scopeSuffix))
 	}
 	for _, u := range f.Unknown {
 		clauses = append(clauses, unknownTexts[u.Figure]+" ("+u.Reason+")")
@@ -116,7 +120,7 @@ func (f *Figures) Describe(now time.Time) string {
 	return strings.Join(clauses, "; ")
 }
 
-func (f *Figures) amounts() string {
+func (f *Figures) describeAmounts() string {
 	var parts []string
 	switch r := f.Records; {
 	case r == nil:
@@ -135,7 +139,9 @@ func (f *Figures) amounts() string {
 	return strings.Join(parts, " and ")
 }
 
-func (g Group) describe(scope string) string {
+// describe returns the clause about one group, in which "them" refers to the deleted records. scopeSuffix is empty, or says
+// that only some topics were checked.
+func (g Group) describe(scopeSuffix string) string {
 	name := "group " + words.Quote(g.Name)
 	switch {
 	case g.Unread == nil && !g.Active:
@@ -148,7 +154,7 @@ func (g Group) describe(scope string) string {
 		name = "the active " + name
 	}
 	if g.Uncertain {
-		return name + " may lose up to " + words.LargeCount(*g.Unread, "unread record") + scope
+		return name + " may lose up to " + words.LargeCount(*g.Unread, "unread record") + scopeSuffix
 	}
 	return name + " has not read " + words.Number(*g.Unread) + " of them"
 }

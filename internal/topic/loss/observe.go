@@ -15,15 +15,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
+// This file reads from Kafka the offsets, log sizes and consumer groups of the topics that are about to lose records. The
+// result is an observation, from which count.go calculates how much would be deleted.
+
 // writeWindow is how long a topic that is to be deleted is watched for writes. Timestamps alone cannot show writes, because
 // producers choose them.
 const writeWindow = 2 * time.Second
 
 // observe reads the offsets, sizes and consumer groups of the topics that the changes affect.
 func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change) *observation {
-	o := &observation{now: clk.Now(), logs: map[string][]*partitionLog{}, readers: map[string][]*reader{}}
-	searches, byLeader := searchesFor(o.now, changes), map[int32][]*partitionLog{}
-	for topic := range searches {
+	o := &observation{now: clk.Now(), logs: map[string][]*partitionLog{}, groups: map[string][]*groupPosition{}}
+	timestampsByTopic, byLeader := timestampsToLookUp(o.now, changes), map[int32][]*partitionLog{}
+	for topic := range timestampsByTopic {
 		for _, p := range c.Partitions[topic] {
 			log := &partitionLog{TopicPartition: p.Key(), offsets: map[int64]observed.Value[observed.Offset]{}}
 			o.logs[topic], byLeader[p.Leader] = append(o.logs[topic], log), append(byLeader[p.Leader], log)
@@ -33,20 +36,20 @@ func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change
 		return o
 	}
 	sizeErrs := observed.AskEach(slices.Collect(maps.Keys(byLeader)), func(id int32) error {
-		l := &leader{Cluster: c, id: id, logs: byLeader[id], searches: searches}
+		l := &leaderReader{Cluster: c, id: id, logs: byLeader[id], timestampsByTopic: timestampsByTopic}
 		if id < 0 {
-			l.failed = errors.New("a partition is offline")
+			l.firstErr = errors.New("a partition is offline")
 		}
 		l.readOffsets(ctx)
 		l.watchWrites(ctx, clk)
 		return l.readSizes(ctx)
 	})
-	o.readersErr = c.readGroups(ctx, o)
+	o.groupsErr = c.readGroups(ctx, o)
 	for _, err := range sizeErrs {
 		// Reading the sizes needs DESCRIBE on the cluster. Without this permission, the list of groups may be incomplete too,
 		// because Kafka silently lists only the groups that the user may describe.
 		if errors.Is(err, observed.ErrAuthorization) {
-			o.readersErr = cmp.Or(o.readersErr, errClusterPermission)
+			o.groupsErr = cmp.Or(o.groupsErr, errClusterPermission)
 		}
 	}
 	return o
@@ -54,12 +57,12 @@ func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change
 
 var errClusterPermission = errors.New("the user lacks DESCRIBE on the cluster")
 
-// searchesFor returns the timestamps whose offsets have to be looked up in each topic, including the special timestamps for the
-// start and end of a log.
-func searchesFor(now time.Time, changes []Change) map[string][]int64 {
-	searches := map[string][]int64{}
+// timestampsToLookUp returns, for each topic, the timestamps to send in ListOffsets requests. They include the special
+// timestamps that ask for the start and the end of a log.
+func timestampsToLookUp(now time.Time, changes []Change) map[string][]int64 {
+	timestampsByTopic := map[string][]int64{}
 	for _, c := range changes {
-		ms, _, err := c.retention()
+		ms, _, err := c.tightenedRetention()
 		wanted := []int64{observed.StartOfLog, observed.EndOfLog}
 		switch {
 		case err != nil:
@@ -67,90 +70,97 @@ func searchesFor(now time.Time, changes []Change) map[string][]int64 {
 		case c.Cause == TopicDeleted:
 			wanted = append(wanted, observed.NewestRecord)
 		case ms != effective.Unlimited:
-			wanted = append(wanted, oldestKept(now, ms))
+			wanted = append(wanted, oldestKeptTimestamp(now, ms))
 		}
 		for _, timestamp := range wanted {
-			if !slices.Contains(searches[c.Topic], timestamp) {
-				searches[c.Topic] = append(searches[c.Topic], timestamp)
+			if !slices.Contains(timestampsByTopic[c.Topic], timestamp) {
+				timestampsByTopic[c.Topic] = append(timestampsByTopic[c.Topic], timestamp)
 			}
 		}
 	}
-	return searches
+	return timestampsByTopic
 }
 
-// leader reads the offsets and sizes of the partitions that one broker leads.
-type leader struct {
+// leaderReader reads the offsets and sizes of the partitions that one broker leads.
+type leaderReader struct {
 	*Cluster
-	id       int32
-	logs     []*partitionLog
-	searches map[string][]int64
-	// failed is the first error. The broker is not asked again after it, so that a hung broker costs only one timeout.
-	failed error
+	id                int32
+	logs              []*partitionLog
+	timestampsByTopic map[string][]int64
+	// firstErr is the first error from the broker. No further requests are sent after it, so that a hung broker costs only one
+	// timeout.
+	firstErr error
 }
 
-// readOffsets looks up the offsets for all timestamps in l.searches. A ListOffsets request can name a partition only once, so
-// the first request has each topic's first timestamp, the second request has its second timestamp, and so on.
-func (l *leader) readOffsets(ctx context.Context) {
+// readOffsets looks up the offsets for all of l.timestampsByTopic. A ListOffsets request can name a partition only once, so the
+// first request has each topic's first timestamp, the second request has its second timestamp, and so on.
+func (l *leaderReader) readOffsets(ctx context.Context) {
 	for round, logs := 0, slices.Clone(l.logs); len(logs) > 0; round++ {
-		l.search(ctx, logs, func(topic string) int64 { return l.searches[topic][round] })
-		logs = slices.DeleteFunc(logs, func(log *partitionLog) bool { return len(l.searches[log.Topic]) == round+1 })
+		l.lookUpOffsets(ctx, logs, func(topic string) int64 { return l.timestampsByTopic[topic][round] })
+		logs = slices.DeleteFunc(logs, func(log *partitionLog) bool { return len(l.timestampsByTopic[log.Topic]) == round+1 })
 	}
 }
 
-func (l *leader) search(ctx context.Context, logs []*partitionLog, timestamp func(topic string) int64) {
+// lookUpOffsets sends one ListOffsets request, and stores the results in logs.
+func (l *leaderReader) lookUpOffsets(ctx context.Context, logs []*partitionLog, timestamp func(topic string) int64) {
 	partitions := make([]observed.TopicPartition, len(logs))
 	for i, log := range logs {
 		partitions[i] = log.TopicPartition
 	}
 	var found map[observed.TopicPartition]observed.Offset
-	if l.failed == nil {
-		found, l.failed = l.admin.SearchOffsets(ctx, l.id, partitions, timestamp)
+	if l.firstErr == nil {
+		found, l.firstErr = l.admin.SearchOffsets(ctx, l.id, partitions, timestamp)
 	}
 	for _, log := range logs {
-		at := timestamp(log.Topic)
+		searchedTimestamp := timestamp(log.Topic)
 		offset, ok := found[log.TopicPartition]
 		if !ok {
-			log.offsets[at] = observed.Unknown[observed.Offset](l.missing(log))
+			log.offsets[searchedTimestamp] = observed.Unknown[observed.Offset](l.explainMissingPartition(log))
 			continue
 		}
-		earlier, repeated := log.offsets[at].Get()
-		log.offsets[at], log.grew = observed.Known(offset), repeated && offset.Offset > earlier.Offset
+		// watchWrites reads the end offset a second time. No other offset is read twice.
+		earlier, wasReadBefore := log.offsets[searchedTimestamp].Get()
+		log.offsets[searchedTimestamp], log.endOffsetAdvanced = observed.Known(offset),
+			wasReadBefore && offset.Offset > earlier.Offset
 	}
 }
 
-func (l *leader) missing(log *partitionLog) error {
-	return cmp.Or(l.failed, fmt.Errorf("broker %d did not report partition %s-%d", l.id, log.Topic, log.Partition))
+func (l *leaderReader) explainMissingPartition(log *partitionLog) error {
+	return cmp.Or(l.firstErr, fmt.Errorf("broker %d did not report partition %s-%d", l.id, log.Topic, log.Partition))
 }
 
 // watchWrites detects writes to the topics that are to be deleted, by reading their end offsets again after writeWindow.
-func (l *leader) watchWrites(ctx context.Context, clk clock.Clock) {
-	deleted := slices.DeleteFunc(slices.Clone(l.logs), func(log *partitionLog) bool { return !slices.Contains(l.searches[log.Topic], observed.NewestRecord) })
-	if len(deleted) > 0 && l.failed == nil {
+func (l *leaderReader) watchWrites(ctx context.Context, clk clock.Clock) {
+	// Only the topics that are to be deleted have observed.NewestRecord among their timestamps.
+	logsToBeDeleted := slices.DeleteFunc(slices.Clone(l.logs), func(log *partitionLog) bool {
+		return !slices.Contains(l.timestampsByTopic[log.Topic], observed.NewestRecord)
+	})
+	if len(logsToBeDeleted) > 0 && l.firstErr == nil {
 		clk.Sleep(writeWindow)
-		l.search(ctx, deleted, func(string) int64 { return observed.EndOfLog })
+		l.lookUpOffsets(ctx, logsToBeDeleted, func(string) int64 { return observed.EndOfLog })
 	}
 }
 
-func (l *leader) readSizes(ctx context.Context) error {
+func (l *leaderReader) readSizes(ctx context.Context) error {
 	var dirs []observed.LogDir
-	if l.failed == nil {
-		dirs, l.failed = l.admin.Replicas(ctx, l.id)
+	if l.firstErr == nil {
+		dirs, l.firstErr = l.admin.Replicas(ctx, l.id)
 	}
 	for _, log := range l.logs {
 		configs, _ := l.Configs[log.Topic].Get()
 		replica, dir := observed.FindReplica(dirs, log.TopicPartition, false)
 		err := l.Configs[log.Topic].Err() // if the configs are unknown, so is the size, because the topic may use tiered storage
 		switch {
-		case errors.Is(l.failed, observed.ErrAuthorization):
+		case errors.Is(l.firstErr, observed.ErrAuthorization):
 			err = errClusterPermission
 		case dir < 0:
-			err = l.missing(log)
+			err = l.explainMissingPartition(log)
 		case effective.Observed(configs)(effective.RemoteStorage).True():
-			err = errRemote
+			err = errRemoteStorage
 		}
 		log.bytes = observed.From(replica.Bytes, err)
 	}
-	return l.failed
+	return l.firstErr
 }
 
 // readGroups adds the consumer groups to the observation. Its error explains why some groups may be missing.
@@ -162,18 +172,19 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 			brokers = append(brokers, b.ID)
 		}
 	}
-	switch offsets := c.Partitions["__consumer_offsets"]; {
-	case slices.ContainsFunc(offsets, func(p observed.Partition) bool { return p.Leader < 0 }):
+	switch offsetsPartitions := c.Partitions["__consumer_offsets"]; {
+	case slices.ContainsFunc(offsetsPartitions, func(p observed.Partition) bool { return p.Leader < 0 }):
 		err = errors.New("a group coordinator is offline")
-	case len(offsets) == 0 && len(brokers) < len(registration.Brokers): // the user may not be allowed to see __consumer_offsets
+	case len(offsetsPartitions) == 0 && len(brokers) < len(registration.Brokers):
+		// The user may not be allowed to see __consumer_offsets, so it is unknown which brokers are group coordinators.
 		err = errors.New("a broker is down, and may be a group coordinator")
 	}
-	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
+	groupsByBroker := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
 		return observed.From(c.admin.ListGroups(ctx, id))
 	})
 	for _, id := range brokers {
-		groups, _ := answers[id].Get()
-		err = cmp.Or(err, answers[id].Err())
+		groups, _ := groupsByBroker[id].Get()
+		err = cmp.Or(err, groupsByBroker[id].Err())
 		for i := range groups {
 			groups[i].WithShareOffsets = true
 		}
@@ -185,25 +196,26 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 	return err
 }
 
+// addGroup adds a group's assignments and committed offsets to the observation, for the affected topics only.
 func (o *observation) addGroup(g observed.Group) {
-	byTopic := map[string]*reader{}
-	of := func(topic string) *reader {
+	byTopic := map[string]*groupPosition{}
+	entryFor := func(topic string) *groupPosition {
 		if byTopic[topic] == nil {
-			byTopic[topic] = &reader{group: g.Name, commits: map[int32]int64{}}
+			byTopic[topic] = &groupPosition{group: g.Name, commits: map[int32]int64{}}
 		}
 		return byTopic[topic]
 	}
 	for _, p := range g.Assigned {
-		of(p.Topic).active = true
+		entryFor(p.Topic).active = true
 	}
 	for _, commit := range g.Commits {
-		if r := of(commit.Topic); commit.Offset != observed.UnknownShareOffset {
-			r.commits[commit.Partition] = commit.Offset
+		if position := entryFor(commit.Topic); commit.Offset != observed.UnknownShareOffset {
+			position.commits[commit.Partition] = commit.Offset
 		}
 	}
-	for topic, r := range byTopic {
+	for topic, position := range byTopic {
 		if o.logs[topic] != nil {
-			o.readers[topic] = append(o.readers[topic], r)
+			o.groups[topic] = append(o.groups[topic], position)
 		}
 	}
 }

@@ -20,15 +20,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A topic policy is an organization's own rule for topics. This file implements a policy's limits on a single value, such as
+// "retention.ms: {min: 1h, max: 30d}".
+
 // bound limits the value of a topic config, or the number of partitions or replicas. All values are in the form that Kafka
 // reads, such as milliseconds instead of 30d.
 type bound struct {
+	// Option is Kafka's definition of the config. It supplies Name, Type, Default, Values, Min and Check.
 	configdef.Option
-	// min and max are empty if they are not set. lowest and highest are their numeric values.
+	// min and max are the policy's limits, or empty if they are not set. lowest and highest are the same limits as numbers.
 	min, max        string
 	lowest, highest float64
 	oneOf, noneOf   []string
-	// required means that the value must be written in the resource.
+	// required means that the KafkaTopic must set the value, instead of inheriting the cluster's default.
 	required bool
 }
 
@@ -36,13 +40,13 @@ func (b *bound) limitsValue() bool {
 	return b.min != "" || b.max != "" || len(b.oneOf)+len(b.noneOf) > 0
 }
 
-func (b *bound) numeric() bool {
+func (b *bound) isNumeric() bool {
 	return b.Type == configdef.Short || b.Type == configdef.Int || b.Type == configdef.Long || b.Type == configdef.Double
 }
 
-// number converts a value for comparison, so that a retention of -1, which is unlimited, becomes the highest number. It returns
+// toNumber converts a value for comparison. A retention of -1, which is unlimited, becomes the highest number. The result is
 // NaN if the value is not a number.
-func (b *bound) number(value string) float64 {
+func (b *bound) toNumber(value string) float64 {
 	if n, err := strconv.Atoi(value); err == nil && n >= 0 { // far quicker than ParseFloat
 		return float64(n)
 	}
@@ -59,12 +63,12 @@ func (b *bound) number(value string) float64 {
 	return n
 }
 
-func (b *bound) same(x, y string) bool {
+func (b *bound) isSameValue(x, y string) bool {
 	switch {
 	case x == y:
 		return true
-	case b.numeric():
-		return b.number(x) == b.number(y)
+	case b.isNumeric():
+		return b.toNumber(x) == b.toNumber(y)
 	case b.Type == configdef.List && !strings.Contains(x+y, ","):
 		return false
 	case b.Type == configdef.List:
@@ -75,56 +79,59 @@ func (b *bound) same(x, y string) bool {
 
 // breach describes how a value violates a bound. The zero value means that there is no violation.
 type breach struct {
-	// limit is the part of the message after "the policy NAME", such as "allows at most 30 days".
-	limit string
+	// requirement is the part of the message after "the policy NAME", such as "allows at most 30 days".
+	requirement string
 	// excess is how far the value lies below the minimum or above the maximum.
 	excess float64
-	// value is the offending value. An update may keep an existing violation but not add a new one, and this field is set if a
-	// change to another invalid value should count as new.
-	value string
-	// direction is " or more" or " or less". It follows the suggested value in the message.
-	direction string
+	// offendingValue is set for violations that excess cannot measure, such as a value that is not in oneOf. An update may keep
+	// an existing violation, but a change to a different offendingValue counts as a new violation.
+	offendingValue string
+	// suggestionSuffix is " or more" or " or less". It follows the suggested value in the message.
+	suggestionSuffix string
 }
 
+// check returns how a value violates the bound, or the zero breach if the value is allowed.
 func (b *bound) check(value string) breach {
-	is := func(listed string) bool { return b.same(listed, value) }
-	includes := func(listed string) bool {
-		return is(listed) || b.Type == configdef.List && listed != "" && sets.New(configdef.Items(value)...).HasAll(configdef.Items(listed)...)
+	equalsValue := func(listed string) bool { return b.isSameValue(listed, value) }
+	isContainedInValue := func(listed string) bool {
+		return equalsValue(listed) ||
+			b.Type == configdef.List && listed != "" && sets.New(configdef.Items(value)...).HasAll(configdef.Items(listed)...)
 	}
 	switch {
-	case len(b.oneOf) > 0 && !slices.ContainsFunc(b.oneOf, is):
-		return breach{limit: "allows only " + b.describe(b.oneOf...), value: value}
-	case slices.ContainsFunc(b.noneOf, includes):
-		return breach{limit: "does not allow that", value: value}
+	case len(b.oneOf) > 0 && !slices.ContainsFunc(b.oneOf, equalsValue):
+		return breach{requirement: "allows only " + b.describe(b.oneOf...), offendingValue: value}
+	case slices.ContainsFunc(b.noneOf, isContainedInValue):
+		return breach{requirement: "does not allow that", offendingValue: value}
 	case b.min == "" && b.max == "":
 		return breach{}
 	}
-	switch n := b.number(value); {
+	switch n := b.toNumber(value); {
 	case math.IsNaN(n):
-		return breach{limit: "requires a number", value: value}
+		return breach{requirement: "requires a number", offendingValue: value}
 	case b.min != "" && n < b.lowest:
-		return breach{limit: "requires at least " + b.describe(b.min), excess: b.lowest - n, direction: " or more"}
+		return breach{requirement: "requires at least " + b.describe(b.min), excess: b.lowest - n, suggestionSuffix: " or more"}
 	case b.max != "" && n > b.highest:
-		return breach{limit: "allows at most " + b.describe(b.max), excess: n - b.highest, direction: " or less"}
+		return breach{requirement: "allows at most " + b.describe(b.max), excess: n - b.highest, suggestionSuffix: " or less"}
 	}
 	return breach{}
 }
 
-// suggest returns a value that satisfies the bound, preferably the value nearest to present, which may be empty. It returns
-// false if it finds no such value.
-func (b *bound) suggest(present string) (string, bool) {
-	present = cmp.Or(present, ptr.Deref(b.Default, ""))
+// suggest returns a value that satisfies the bound, preferably the value nearest to current. If current is empty, Kafka's
+// default takes its place. The result is false if no candidate satisfies the bound.
+func (b *bound) suggest(current string) (string, bool) {
+	current = cmp.Or(current, ptr.Deref(b.Default, ""))
 	nearest := b.max
-	if b.number(present) < b.lowest {
+	if b.toNumber(current) < b.lowest {
 		nearest = b.min
 	}
-	candidates := slices.Concat([]string{present}, b.oneOf, []string{nearest, ptr.Deref(b.Default, "")}, b.Values, []string{"true", "false"})
+	candidates := slices.Concat([]string{current}, b.oneOf, []string{nearest, ptr.Deref(b.Default, "")},
+		b.Values, []string{"true", "false"})
 	for _, excluded := range b.noneOf {
 		if n, err := strconv.ParseInt(excluded, 10, 64); err == nil && n >= 0 {
 			candidates = append(candidates, strconv.FormatInt(n+1, 10))
 		}
 	}
-	const gibibyte = "1073741824" // for a size whose default is unlimited
+	const gibibyte = "1073741824" // a candidate for a size such as retention.bytes, whose default is unlimited
 	for _, candidate := range append(candidates, gibibyte, b.min, b.max, b.Min) {
 		if candidate != "" && b.Check(candidate) == nil && b.check(candidate) == (breach{}) {
 			return candidate, true
@@ -141,8 +148,8 @@ func (b *bound) describe(values ...string) string {
 	return words.OneOf(described)
 }
 
-// summary describes the allowed values, as in "at least 1 hour and at most 30 days".
-func (b *bound) summary() string {
+// describeAllowedValues describes the allowed values, as in "at least 1 hour and at most 30 days".
+func (b *bound) describeAllowedValues() string {
 	var parts []string
 	for _, part := range []struct {
 		words  string
@@ -164,20 +171,22 @@ var units = map[string]map[string]int64{
 	},
 }
 
-// amount matches a number with an optional unit, such as 30d. It also matches 2.592e+09, which is how Helm can write a large
-// number.
-var amount = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,20})?(?:e\+?\d{1,2})?) ?([A-Za-z]*)$`)
+// numberWithUnit matches a number with an optional unit, such as 30d. It also matches 2.592e+09, which is how Helm can write a
+// large number.
+var numberWithUnit = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,20})?(?:e\+?\d{1,2})?) ?([A-Za-z]*)$`)
 
-// read converts a value of a policy, such as 30d, to the form that Kafka reads.
-func (b *bound) read(written string) (string, error) {
+// parseValue converts a value of a policy, such as 30d, to the form that Kafka reads.
+func (b *bound) parseValue(written string) (string, error) {
 	if written == "unlimited" && effective.NegativeIsUnlimited(b.Name) {
 		return "-1", nil
 	}
-	known := units[path.Ext(b.Name)]
-	if parts := amount.FindStringSubmatch(written); parts != nil && b.numeric() && (known != nil || parts[2] == "") {
-		factor, ok := known[parts[2]]
+	unitFactors := units[path.Ext(b.Name)]
+	if parts := numberWithUnit.FindStringSubmatch(written); parts != nil && b.isNumeric() && (unitFactors != nil || parts[2] == "") {
+		factor, ok := unitFactors[parts[2]]
 		if !ok && parts[2] != "" {
-			names := slices.SortedFunc(maps.Keys(known), func(x, y string) int { return cmp.Or(cmp.Compare(known[x], known[y]), cmp.Compare(x, y)) })
+			names := slices.SortedFunc(maps.Keys(unitFactors), func(x, y string) int {
+				return cmp.Or(cmp.Compare(unitFactors[x], unitFactors[y]), cmp.Compare(x, y))
+			})
 			return "", fmt.Errorf("the unit %s is unknown: use %s", parts[2], words.OneOf(names))
 		}
 		n, _ := new(big.Rat).SetString(parts[1])

@@ -12,16 +12,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// A topic policy, which is an organization's own rule for topics, can have a partition budget: a limit on the total number of
+// partitions in each namespace. This file adds up the partitions and checks that limit. "Resource" means a KafkaTopic, and
+// "topic" means the topic in Kafka. Several resources can name the same topic.
+
 // HasBudget reports whether a policy of the set limits the partitions of a namespace.
 func (s Set) HasBudget() bool {
-	return slices.ContainsFunc(s, func(p *Policy) bool { return p.budget != nil })
+	return slices.ContainsFunc(s, func(p *Policy) bool { return p.partitionBudget != nil })
 }
 
 // Charge is the number of partitions that one resource counts against a namespace's partition budget.
 type Charge struct {
-	// Topic identifies the topic in Kafka as "cluster/name", so that a topic counts only once if several resources name it, as
-	// when one resource replaces another. It is empty if it is not certain which topic the resource will manage, and the
-	// resource is then counted separately.
+	// Topic identifies the topic in Kafka as "cluster/name", so that the topic counts only once if several resources name it.
+	// That happens while one resource replaces another. Topic is empty if it is uncertain which topic the resource will manage.
+	// Such a resource is counted separately.
 	Topic      string
 	Partitions int64
 }
@@ -29,7 +33,7 @@ type Charge struct {
 // ChargeFor returns what a resource takes from the policy's budget. An unmanaged topic counts too, because users must not be
 // able to get around the budget by setting strimzi.io/managed: "false". t may be nil.
 func (p *Policy) ChargeFor(t *apiv1.KafkaTopic) Charge {
-	if p.budget == nil || t == nil || !p.appliesTo(t) {
+	if p.partitionBudget == nil || t == nil || !p.appliesTo(t) {
 		return Charge{}
 	}
 	return chargeOf(t, t.Status)
@@ -44,8 +48,8 @@ func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) Charge {
 	return c
 }
 
-// Ledger adds up the charges of one namespace under one policy. A topic counts once, with the highest charge of its
-// resources. The zero value is empty.
+// Ledger adds up the charges of one namespace under one policy. If several resources name the same topic, only the highest of
+// their charges counts: resources with 6 and 12 partitions add 12 to the total. The zero Ledger is empty.
 type Ledger struct {
 	total int64
 	// charges maps the name of each resource to its charge. resources maps each Charge.Topic to the names of its resources.
@@ -86,22 +90,24 @@ type Usage struct {
 	SameTopic, OtherTopics int64
 }
 
-// Without returns the usage of all resources except the named resource, which is the resource being checked. topic is the
-// Charge.Topic of its new version. l may be nil.
+// Without returns how much of the budget is used without the named resource, which is being checked. topic is the Charge.Topic
+// that the resource has after its creation or update. l may be nil.
 func (l *Ledger) Without(resource, topic string) Usage {
 	if l == nil {
 		return Usage{}
 	}
-	same := l.highest(topic, resource)
-	return Usage{SameTopic: same, OtherTopics: l.total - l.addedBy(resource, l.charges[resource]) - same}
+	sameTopic := l.highestCharge(topic, resource)
+	return Usage{SameTopic: sameTopic, OtherTopics: l.total - l.addedBy(resource, l.charges[resource]) - sameTopic}
 }
 
-// addedBy returns how many partitions a charge adds to those of the other resources.
+// addedBy returns how much a resource's charge adds to the total. A charge of 12 adds only 6 if another resource is already
+// charged 6 for the same topic.
 func (l *Ledger) addedBy(resource string, c Charge) int64 {
-	return max(c.Partitions-l.highest(c.Topic, resource), 0)
+	return max(c.Partitions-l.highestCharge(c.Topic, resource), 0)
 }
 
-func (l *Ledger) highest(topic, except string) (partitions int64) {
+// highestCharge returns the highest charge among the resources of a topic, ignoring the resource named except.
+func (l *Ledger) highestCharge(topic, except string) (partitions int64) {
 	for _, resource := range l.resources[topic] {
 		if resource != except {
 			partitions = max(partitions, l.charges[resource].Partitions)
@@ -110,33 +116,35 @@ func (l *Ledger) highest(topic, except string) (partitions int64) {
 	return partitions
 }
 
-// Used is a function that returns how much of a policy's budget the other resources use in the namespace of the checked
-// resource, as Ledger.Without does.
+// Used looks up how much of a policy's budget is used without the named resource, in that resource's namespace. The arguments
+// resource and topic are those of Ledger.Without.
 type Used func(p *Policy, resource, topic string) Usage
 
+// checkBudget adds a violation if the topic would take its namespace over the budget, or if its number of partitions is
+// unknown.
 func (c *checker) checkBudget() {
-	if c.policy.budget == nil {
+	if c.policy.partitionBudget == nil {
 		return
 	}
 	charge := chargeOf(c.topic, c.Status)
 	used := c.usage(charge)
-	budget, wanted, others := *c.policy.budget, charge.Partitions, used.OtherTopics
-	// Partitions that are already counted for this topic can pass to another resource, even if the namespace is over its
-	// budget.
-	left := max(budget-others, used.SameTopic)
+	budget, requested, otherTopics := *c.policy.partitionBudget, charge.Partitions, used.OtherTopics
+	// A new resource may take over the partitions that are already counted for its topic, even if the namespace is over its
+	// budget, because the total does not grow.
+	available := max(budget-otherTopics, used.SameTopic)
 	v := Violation{Aspect: Budget}
 	switch {
 	case c.topic.Spec.Partitions == nil && c.Status.Partitions == 0:
-		v.state, v.value = "the number is not set", "unset"
-	case wanted > left:
-		v.Value, v.excess = strconv.FormatInt(wanted, 10), float64(others+wanted-budget)
-		v.state = "the namespace would have " + words.LargeCount(others+wanted, "partition")
+		v.problem, v.offendingValue = "the number is not set", "unset"
+	case requested > available:
+		v.Value, v.excess = strconv.FormatInt(requested, 10), float64(otherTopics+requested-budget)
+		v.problem = "the namespace would have " + words.LargeCount(otherTopics+requested, "partition")
 	default:
 		return
 	}
-	v.limit, v.fix = "allows each namespace "+words.LargeCount(budget, "partition"), "delete topics that you no longer need"
-	if left >= max(c.Status.Partitions, 1) {
-		v.Suggestion = strconv.FormatInt(left, 10)
+	v.requirement, v.fix = "allows each namespace "+words.LargeCount(budget, "partition"), "delete topics that you no longer need"
+	if available >= max(c.Status.Partitions, 1) {
+		v.Suggestion = strconv.FormatInt(available, 10)
 		v.fix = "set it to " + v.Suggestion + " or less"
 	}
 	c.add(v)

@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestIncrementalPartitionBudgetUsageMatchesAFullRecountAfterRandomUpdates(t *testing.T) {
+func TestRunningTotalOfPartitionsMatchesARecountAfterRandomUpdates(t *testing.T) {
 	t.Parallel()
 	r, topics := rand.New(rand.NewPCG(1, 0)), []string{"", "a", "b"}
 	ledger, charges := &Ledger{}, map[string]Charge{}
@@ -40,7 +40,7 @@ func TestIncrementalPartitionBudgetUsageMatchesAFullRecountAfterRandomUpdates(t 
 	}
 }
 
-func TestKafkaTopicWhoseStatusNamesAnotherTopicCountsSeparatelyInThePartitionBudget(t *testing.T) {
+func TestPartitionsAreCountedSeparatelyIfSpecAndStatusNameDifferentTopics(t *testing.T) {
 	t.Parallel()
 	topic := &apiv1.KafkaTopic{}
 	topic.Name, topic.Labels = "new", map[string]string{apiv1.LabelCluster: "c"}

@@ -10,21 +10,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// value returns the effective value of a config.
-func (c *checker) value(config string) effective.Value {
-	v, ok := c.values[config]
+// This file checks a topic's configs against the limits of a topic policy, which is an organization's own rule for topics.
+
+// effectiveValue returns the value that Kafka applies for a config: the topic's own value, or else the cluster's default.
+func (c *checker) effectiveValue(config string) effective.Value {
+	v, ok := c.valueCache[config]
 	if ok {
 		return v
 	}
 	// For local.retention.ms and local.retention.bytes, -2 means the value of retention.ms or retention.bytes
 	// (LogConfig.localRetentionMs in Kafka).
-	if v = c.effective(config); v.Text == "-2" && strings.HasPrefix(config, "local.retention.") {
-		whole := c.value(strings.TrimPrefix(config, "local."))
-		if v.Text, v.Known = whole.Text, whole.Known; !v.Known {
+	if v = c.effectiveValues(config); v.Text == "-2" && strings.HasPrefix(config, "local.retention.") {
+		totalRetention := c.effectiveValue(strings.TrimPrefix(config, "local."))
+		if v.Text, v.Known = totalRetention.Text, totalRetention.Known; !v.Known {
 			v.Source = effective.Inherited
 		}
 	}
-	c.values[config] = v
+	c.valueCache[config] = v
 	return v
 }
 
@@ -33,12 +35,12 @@ func (c *checker) value(config string) effective.Value {
 func (c *checker) hasEffect(config string) bool {
 	switch config {
 	case effective.RetentionMs, effective.RetentionBytes:
-		return !c.value(effective.CleanupPolicy).Known || effective.Values(c.value).RetentionApplies()
+		return !c.effectiveValue(effective.CleanupPolicy).Known || effective.Values(c.effectiveValue).RetentionApplies()
 	case "local.retention.ms", "local.retention.bytes":
-		tiered := c.value(effective.RemoteStorage)
+		tiered := c.effectiveValue(effective.RemoteStorage)
 		return !tiered.Known || tiered.True()
 	case "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio":
-		cleanup := c.value(effective.CleanupPolicy)
+		cleanup := c.effectiveValue(effective.CleanupPolicy)
 		return !cleanup.Known || cleanup.Has(effective.Compact)
 	}
 	return true
@@ -48,20 +50,23 @@ func (c *checker) checkConfigs() {
 	for _, b := range c.policy.configs {
 		switch isRetention := b.Name == effective.RetentionMs || b.Name == effective.RetentionBytes; {
 		case c.hasEffect(b.Name):
-			c.checkBound(Config, b, c.value(b.Name))
-		case isRetention && c.value(effective.CleanupPolicy).Text == "" && b.check("-1") != breach{}:
+			c.checkBound(Config, b, c.effectiveValue(b.Name))
+		case isRetention && c.effectiveValue(effective.CleanupPolicy).Text == "" && b.check("-1") != breach{}:
+			// With an empty cleanup.policy, Kafka deletes nothing. That amounts to a retention of -1 (unlimited), which
+			// this topic policy does not allow.
 			c.add(Violation{
 				Aspect: Config, Key: effective.CleanupPolicy, Suggestion: effective.Delete, breach: b.check("-1"),
-				state: "an empty list makes " + b.Name + " unlimited", fix: "set it to " + effective.Delete,
+				problem: "an empty list makes " + b.Name + " unlimited", fix: "set it to " + effective.Delete,
 			})
 		}
 	}
 	if c.policy.onlyListedConfigs {
-		c.checkOtherConfigs()
+		c.checkUnlistedConfigs()
 	}
 }
 
-func (c *checker) checkOtherConfigs() {
+// checkUnlistedConfigs adds a violation for each entry of spec.config that the policy does not list.
+func (c *checker) checkUnlistedConfigs() {
 	listed := make([]string, len(c.policy.configs))
 	for i, b := range c.policy.configs {
 		listed[i] = b.Name
@@ -71,12 +76,15 @@ func (c *checker) checkOtherConfigs() {
 			continue
 		}
 		value, _ := configdef.RenderValue(raw.Raw)
-		limit := "allows no configs"
+		requirement := "allows no configs"
 		if len(listed) > 0 {
-			limit = "allows only " + words.List(listed, maxListed)
+			requirement = "allows only " + words.List(listed, maxConfigsInMessage)
 		}
-		c.add(Violation{Aspect: Config, Key: config, Value: cmp.Or(value, `""`), breach: breach{limit: limit, value: value}, state: "this config is set", fix: "remove it"})
+		c.add(Violation{
+			Aspect: Config, Key: config, Value: cmp.Or(value, `""`), breach: breach{requirement: requirement, offendingValue: value},
+			problem: "this config is set", fix: "remove it",
+		})
 	}
 }
 
-const maxListed = 10
+const maxConfigsInMessage = 10

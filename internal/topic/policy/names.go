@@ -12,21 +12,22 @@ import (
 
 const namespaceVariable = "{namespace}"
 
-// namePattern is a regular expression that a whole topic name must match. It can be used concurrently.
+// namePattern is the regular expression that a topic policy requires whole topic names to match. In it, {namespace} stands for
+// the namespace of the KafkaTopic, as in '{namespace}\..+'. A namePattern is safe for concurrent use.
 type namePattern struct {
 	text          string
 	usesNamespace bool
-	// compiled has a *regexp.Regexp for each namespace that was used lately.
+	// compiled caches the *regexp.Regexp for each recently used namespace.
 	compiled *lru.Cache
 }
 
-// maxCompiled limits the cache of compiled expressions, so that short-lived namespaces do not make it grow forever.
-const maxCompiled = 256
+// maxCompiledExpressions limits the cache of compiled expressions, so that short-lived namespaces do not make it grow forever.
+const maxCompiledExpressions = 256
 
 func newNamePattern(text string) (*namePattern, error) {
-	p := &namePattern{text: text, usesNamespace: strings.Contains(text, namespaceVariable), compiled: lru.New(maxCompiled)}
-	expression := p.in("namespace")
-	if unknown := variable.FindString(expression); unknown != "" {
+	p := &namePattern{text: text, usesNamespace: strings.Contains(text, namespaceVariable), compiled: lru.New(maxCompiledExpressions)}
+	expression := p.expressionFor("namespace")
+	if unknown := variablePattern.FindString(expression); unknown != "" {
 		return nil, fmt.Errorf("%s is unknown: the only variable is %s", unknown, namespaceVariable)
 	}
 	if _, err := regexp.Compile(expression); err != nil {
@@ -41,10 +42,10 @@ func newNamePattern(text string) (*namePattern, error) {
 	return p, nil
 }
 
-var variable = regexp.MustCompile(`\{[a-zA-Z]{2,}\}`)
+var variablePattern = regexp.MustCompile(`\{[a-zA-Z]{2,}\}`)
 
-// in returns the expression for a namespace.
-func (p *namePattern) in(namespace string) string {
+// expressionFor returns the regular expression with {namespace} replaced.
+func (p *namePattern) expressionFor(namespace string) string {
 	return strings.ReplaceAll(p.text, namespaceVariable, regexp.QuoteMeta(namespace))
 }
 
@@ -54,7 +55,7 @@ func (p *namePattern) matches(namespace, name string) bool {
 	}
 	compiled, ok := p.compiled.Get(namespace)
 	if !ok {
-		re, err := regexp.Compile("^(?:" + p.in(namespace) + ")$")
+		re, err := regexp.Compile("^(?:" + p.expressionFor(namespace) + ")$")
 		if err != nil { // possible if the pattern has {namespace} inside [...]
 			return false
 		}
@@ -64,37 +65,37 @@ func (p *namePattern) matches(namespace, name string) bool {
 	return compiled.(*regexp.Regexp).MatchString(name)
 }
 
-// example returns a topic name that matches the pattern and, if possible, resembles name. It returns "" if it finds none.
-func (p *namePattern) example(namespace, name string) string {
-	parsed, err := syntax.Parse(p.in(namespace), syntax.Perl)
+// suggestName returns a topic name that matches the pattern and, if possible, resembles name. It returns "" if it finds none.
+func (p *namePattern) suggestName(namespace, name string) string {
+	parsed, err := syntax.Parse(p.expressionFor(namespace), syntax.Perl)
 	if err != nil {
 		return ""
 	}
 	lastPart := name[strings.LastIndex(name, ".")+1:]
 	for _, filler := range []string{lastPart, strings.ToLower(lastPart), "example", ""} {
-		if example := sample(parsed, filler); legalName.MatchString(example) && p.matches(namespace, example) {
+		if example := generateMatch(parsed, filler); legalTopicName.MatchString(example) && p.matches(namespace, example) {
 			return example
 		}
 	}
 	return ""
 }
 
-var legalName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+var legalTopicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
-// sample returns a short text that matches an expression. For each repetition, such as .+, it uses the text filler if that
-// matches.
-func sample(re *syntax.Regexp, filler string) string {
+// generateMatch returns a short text that matches an expression. For each repetition, such as .+, it inserts filler if filler
+// matches that repetition. For shop\..+ and the filler "orders", it returns "shop.orders".
+func generateMatch(re *syntax.Regexp, filler string) string {
 	switch re.Op { //nolint:exhaustive // the others match empty text
 	case syntax.OpLiteral:
 		return string(re.Rune)
 	case syntax.OpAnyChar, syntax.OpAnyCharNotNL, syntax.OpCharClass:
 		return regexp.MustCompile(re.String()).FindString("abcdefghijklmnopqrstuvwxyz1234567890ABCDEFGHIJKLMNOPQRSTUVWXYZ._-")
 	case syntax.OpCapture, syntax.OpAlternate:
-		return sample(re.Sub[0], filler)
+		return generateMatch(re.Sub[0], filler)
 	case syntax.OpConcat:
 		var b strings.Builder
 		for _, part := range re.Sub {
-			b.WriteString(sample(part, filler))
+			b.WriteString(generateMatch(part, filler))
 		}
 		return b.String()
 	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat:
@@ -102,9 +103,9 @@ func sample(re *syntax.Regexp, filler string) string {
 			return filler
 		}
 		if re.Op == syntax.OpPlus {
-			return sample(re.Sub[0], filler)
+			return generateMatch(re.Sub[0], filler)
 		}
-		return strings.Repeat(sample(re.Sub[0], filler), re.Min)
+		return strings.Repeat(generateMatch(re.Sub[0], filler), re.Min)
 	}
 	return ""
 }

@@ -20,7 +20,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// Load parses a file. An empty path means no policies.
+// This file parses the YAML file with an organization's topic policies, whose format is described in
+// docs/reference/policies.md. The read functions return no errors. They add each mistake to the file's list, so that all
+// mistakes are reported at once.
+
+// Load parses the policy file at path. An empty path means no policies.
 func Load(path string) (Set, error) {
 	if path == "" {
 		return nil, nil
@@ -33,16 +37,16 @@ func Load(path string) (Set, error) {
 	return set, errors.Join(err, f.Close())
 }
 
-// Parse reads the list under the key "policies", and ignores other keys, so that it can read the chart's values.
-// The error has a line for each mistake, which begins with the name of the file and the line in it.
+// Parse reads the list under the top-level key "policies". It ignores other keys, so that it can also read a values file of the
+// Helm chart. The error has one line for each mistake, which begins with the file name and the line number.
 func Parse(name string, r io.Reader) (Set, error) {
-	list, err := findList(r)
+	list, err := findPolicyList(r)
 	if err != nil {
 		return nil, words.FileError("", name, err)
 	}
-	root := node{file: &file{name: name}}.child(list, "policies")
+	root := node{file: &policyFile{name: name}}.child(list, "policies")
 	if root.Kind != yaml.SequenceNode {
-		root.failf("must be a list, in which each policy begins with - name:")
+		root.addMistakef("must be a list, in which each policy begins with - name:")
 		return nil, root.file.mistakes[0]
 	}
 	var set Set
@@ -51,16 +55,16 @@ func Parse(name string, r io.Reader) (Set, error) {
 		p := readPolicy(n)
 		switch {
 		case len(validation.IsValidLabelValue(p.Name)) > 0 || p.Name == "":
-			n.failf("needs a name of at most 63 letters, digits, '-', '_' and '.'")
+			n.addMistakef("needs a name of at most 63 letters, digits, '-', '_' and '.'")
 		case names[p.Name]:
-			n.failf("another policy has the name %s: rename one", p.Name)
+			n.addMistakef("another policy has the name %s: rename one", p.Name)
 		}
 		set, names[p.Name] = append(set, p), true
 	}
 	return set, errors.Join(root.file.mistakes...)
 }
 
-func findList(r io.Reader) (*yaml.Node, error) {
+func findPolicyList(r io.Reader) (*yaml.Node, error) {
 	data, err := io.ReadAll(io.LimitReader(r, maxFileSize+1))
 	if err != nil {
 		return nil, err
@@ -95,8 +99,8 @@ func findList(r io.Reader) (*yaml.Node, error) {
 
 func readPolicy(n node) *Policy {
 	p := &Policy{}
-	count := func(name string) configdef.Option { return configdef.Option{Name: name, Type: configdef.Int, Min: "1"} }
-	n.read(fields{
+	countDefinition := func(name string) configdef.Option { return configdef.Option{Name: name, Type: configdef.Int, Min: "1"} }
+	n.readFields(fieldReaders{
 		"name":   func(n node) { p.Name = n.text() },
 		"action": func(n node) { p.Warn = n.oneOf("refuse", "warn") == "warn" },
 		"help":   func(n node) { p.Help = strings.Join(strings.Fields(n.text()), " ") },
@@ -105,24 +109,27 @@ func readPolicy(n node) *Policy {
 		"topicName": func(n node) {
 			var err error
 			if p.topicName, err = newNamePattern(n.text()); err != nil {
-				n.failf("%v", err)
+				n.addMistakef("%v", err)
 			}
 		},
 		"labels":      func(n node) { p.labels = readLabels(n) },
-		"partitions":  func(n node) { p.partitions = readBound(n, count("partitions")) },
-		"replicas":    func(n node) { p.replicas = readBound(n, count("replicas")) },
+		"partitions":  func(n node) { p.partitions = readBound(n, countDefinition("partitions")) },
+		"replicas":    func(n node) { p.replicas = readBound(n, countDefinition("replicas")) },
 		"config":      func(n node) { p.configs = readConfigs(n) },
 		"otherConfig": func(n node) { p.onlyListedConfigs = n.oneOf("allow", "refuse") == "refuse" },
-		"protected":   func(n node) { p.protected = n.boolean() },
-		"budget":      func(n node) { n.read(fields{"partitions": func(n node) { p.budget = readBudget(n) }}) },
+		"protected":   func(n node) { p.requiresProtection = n.boolean() },
+		"budget": func(n node) {
+			n.readFields(fieldReaders{"partitions": func(n node) { p.partitionBudget = readBudget(n) }})
+		},
 	})
 	return p
 }
 
+// readBudget reads the limit on the total number of partitions in a namespace.
 func readBudget(n node) *int64 {
-	text, err := (&bound{Option: configdef.Option{Type: configdef.Long, Min: "0"}}).read(n.text())
+	text, err := (&bound{Option: configdef.Option{Type: configdef.Long, Min: "0"}}).parseValue(n.text())
 	if err != nil {
-		n.failf("%v", err)
+		n.addMistakef("%v", err)
 	}
 	budget, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	return &budget
@@ -130,7 +137,7 @@ func readBudget(n node) *int64 {
 
 func readSelector(n node) selector {
 	s := selector{labels: map[string]patterns{}}
-	n.read(fields{
+	n.readFields(fieldReaders{
 		"clusters":   func(n node) { s.clusters = readPatterns(n) },
 		"namespaces": func(n node) { s.namespaces = readPatterns(n) },
 		"topics":     func(n node) { s.topics = readPatterns(n) },
@@ -143,6 +150,7 @@ func readSelector(n node) selector {
 	return s
 }
 
+// readExceptions reads the list "except". Each item is either a topic name pattern or a selector.
 func readExceptions(n node) []selector {
 	var all []selector
 	for _, item := range n.items() {
@@ -153,9 +161,9 @@ func readExceptions(n node) []selector {
 		s := readSelector(item)
 		switch {
 		case len(s.labels) > 0:
-			item.failf("whoever writes a KafkaTopic can set its labels, so they cannot grant an exception: use topics, namespaces or clusters")
+			item.addMistakef("whoever writes a KafkaTopic can set its labels, so they cannot grant an exception: use topics, namespaces or clusters")
 		case len(item.Content) == 0:
-			item.failf("would exempt all topics: add topics, namespaces or clusters")
+			item.addMistakef("would exempt all topics: add topics, namespaces or clusters")
 		}
 		all = append(all, s)
 	}
@@ -168,9 +176,9 @@ var wildcardPattern = regexp.MustCompile(`^[\w.*?-]+$`)
 
 func readPatterns(n node) patterns {
 	var all patterns
-	for _, item := range n.choices() {
+	for _, item := range n.nonEmptyItems() {
 		if all = append(all, item.text()); !wildcardPattern.MatchString(item.Value) || item.Value == ".*" || strings.HasSuffix(item.Value, "-.*") {
-			item.failf(`%s must be a name, in which * stands for any text and ? for one character, as in "team-*"`, words.Quote(item.Value))
+			item.addMistakef(`%s must be a name, in which * stands for any text and ? for one character, as in "team-*"`, words.Quote(item.Value))
 		}
 	}
 	return all
@@ -178,7 +186,7 @@ func readPatterns(n node) patterns {
 
 func labelKey(key node) string {
 	if len(validation.IsQualifiedName(key.Value)) > 0 {
-		key.failf("Kubernetes allows no label with this key")
+		key.addMistakef("Kubernetes allows no label with this key")
 	}
 	return key.Value
 }
@@ -188,81 +196,82 @@ func readLabels(n node) []labelBound {
 	for key, value := range n.entries() {
 		l := labelBound{key: labelKey(key), required: true}
 		readValues := func(n node) {
-			for _, item := range n.choices() {
+			for _, item := range n.nonEmptyItems() {
 				if l.oneOf = append(l.oneOf, item.text()); item.Value == "" || len(validation.IsValidLabelValue(item.Value)) > 0 {
-					item.failf("must be a label value of 1 to 63 letters, digits, '-', '_' and '.'")
+					item.addMistakef("must be a label value of 1 to 63 letters, digits, '-', '_' and '.'")
 				}
 			}
 		}
 		switch value.Kind { //nolint:exhaustive // the others are mistakes
 		case yaml.MappingNode:
-			value.read(fields{"oneOf": readValues, "required": func(n node) { l.required = n.boolean() }})
+			value.readFields(fieldReaders{"oneOf": readValues, "required": func(n node) { l.required = n.boolean() }})
 		case yaml.SequenceNode:
 			readValues(value)
 		default:
-			value.failf("write {} to require the label, or a list of its allowed values")
+			value.addMistakef("write {} to require the label, or a list of its allowed values")
 		}
 		all = append(all, l)
 	}
 	return all
 }
 
-// servicePrefixes are the prefixes of vendor-specific topic configs.
-var servicePrefixes = []string{"confluent.", "redpanda."}
+// vendorPrefixes are the prefixes of vendor-specific topic configs.
+var vendorPrefixes = []string{"confluent.", "redpanda."}
 
 func readConfigs(n node) []*bound {
 	var all []*bound
 	for key, value := range n.entries() {
-		option, known := configdef.NewestTopic(key.Value)
-		if slices.ContainsFunc(servicePrefixes, func(prefix string) bool { return strings.HasPrefix(key.Value, prefix) }) {
-			option, known = configdef.Option{Name: key.Value, Type: configdef.String}, true
+		definition, known := configdef.NewestTopic(key.Value)
+		if slices.ContainsFunc(vendorPrefixes, func(prefix string) bool { return strings.HasPrefix(key.Value, prefix) }) {
+			definition, known = configdef.Option{Name: key.Value, Type: configdef.String}, true
 		}
 		if known {
-			all = append(all, readBound(value, option))
+			all = append(all, readBound(value, definition))
 			continue
 		}
 		synonym, _ := configdef.TopicOfSynonym(key.Value)
 		similar, _ := words.Nearest(key.Value, configdef.TopicNames())
-		key.failf("Kafka has no such topic config: use %s", cmp.Or(synonym.Name, similar, "a name such as retention.ms"))
+		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(synonym.Name, similar, "a name such as retention.ms"))
 	}
 	return all
 }
 
 // readBound reads the limits on one value. A single value or a list is shorthand for oneOf.
-func readBound(n node, option configdef.Option) *bound {
-	b, before := &bound{Option: option}, len(n.file.mistakes)
-	value := func(n node) string {
-		v, err := b.read(strings.TrimSpace(n.text()))
+func readBound(n node, definition configdef.Option) *bound {
+	b, earlierMistakes := &bound{Option: definition}, len(n.file.mistakes)
+	readValue := func(n node) string {
+		v, err := b.parseValue(strings.TrimSpace(n.text()))
 		if err != nil {
-			n.failf("%v", err)
+			n.addMistakef("%v", err)
 		}
 		return v
 	}
-	values := func(into *[]string) func(node) {
+	readListInto := func(into *[]string) func(node) {
 		return func(n node) {
-			for _, item := range n.choices() {
-				*into = append(*into, value(item))
+			for _, item := range n.nonEmptyItems() {
+				*into = append(*into, readValue(item))
 			}
 		}
 	}
-	limit := func(into *string) func(node) {
+	readLimitInto := func(into *string) func(node) {
 		return func(n node) {
-			if *into = value(n); !b.numeric() {
-				n.failf("%s is not a number: use oneOf", b.Name)
+			if *into = readValue(n); !b.isNumeric() {
+				n.addMistakef("%s is not a number: use oneOf", b.Name)
 			}
 		}
 	}
 	if n.Kind == yaml.MappingNode {
-		n.read(fields{
-			"min": limit(&b.min), "max": limit(&b.max), "oneOf": values(&b.oneOf), "noneOf": values(&b.noneOf),
+		n.readFields(fieldReaders{
+			"min": readLimitInto(&b.min), "max": readLimitInto(&b.max),
+			"oneOf": readListInto(&b.oneOf), "noneOf": readListInto(&b.noneOf),
 			"required": func(n node) { b.required = n.boolean() },
 		})
 	} else {
-		values(&b.oneOf)(n)
+		readListInto(&b.oneOf)(n)
 	}
-	b.lowest, b.highest = b.number(b.min), b.number(b.max)
-	if _, possible := b.suggest(""); !possible && b.limitsValue() && len(n.file.mistakes) == before {
-		n.failf("no value is %s: correct the limits", b.summary())
+	b.lowest, b.highest = b.toNumber(b.min), b.toNumber(b.max)
+	if _, isSatisfiable := b.suggest(""); !isSatisfiable && b.limitsValue() && len(n.file.mistakes) == earlierMistakes {
+		n.addMistakef("no value is %s: correct the limits", b.describeAllowedValues())
 	}
 	return b
 }

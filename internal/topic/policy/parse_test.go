@@ -34,7 +34,7 @@ func TestPolicyFileErrorsNameTheFileLineAndPolicy(t *testing.T) {
 	}
 }
 
-func TestAFileWithoutOneListOfNamedPoliciesIsRefused(t *testing.T) {
+func TestMalformedOrOversizedPolicyFileIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"", "- name: a", "polices: []", "policies:", "policies: {name: a}", "policies: [", "policies: []\n---\npolicies: []",
@@ -72,7 +72,7 @@ func FuzzPolicies(f *testing.F) {
 		}
 		topic := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}}
 		for _, v := range set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy) int64 { return 1 }}) {
-			if v.state == "" || v.limit == "" || v.fix == "" {
+			if v.problem == "" || v.requirement == "" || v.fix == "" {
 				t.Errorf("a part is missing from %q", v.Message())
 			}
 		}

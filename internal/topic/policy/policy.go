@@ -13,29 +13,33 @@ import (
 // Set is a list of policies. A topic must satisfy every policy that matches it.
 type Set []*Policy
 
-// Policy limits the topics that it matches.
+// Policy is a set of requirements for the topics that it matches.
 type Policy struct {
 	Name string
 	// Warn reports that a violation only causes a warning.
 	Warn bool
-	// Help is the author's advice, which ends each message.
+	// Help is advice from the policy's author. It is appended to each message about a violation.
 	Help string
 
+	// The policy applies to a topic that is selected by the field match, and by none of the selectors in except.
 	match  selector
 	except []selector
 
+	// The remaining fields are the requirements. A bound has the allowed values of a number, a config or a label.
 	topicName            *namePattern
 	labels               []labelBound
 	partitions, replicas *bound
 	configs              []*bound
 	// onlyListedConfigs refuses every entry of spec.config that the policy does not list in configs.
 	onlyListedConfigs bool
-	protected         bool
-	// budget is the most partitions that the matching topics of one namespace may have; nil without a limit.
-	budget *int64
+	// requiresProtection means that the topics must be protected against deletion.
+	requiresProtection bool
+	// partitionBudget limits the total number of partitions of the matching topics in each namespace. nil means no limit.
+	partitionBudget *int64
 }
 
-// selector matches a topic if each of its lists is empty, or has a matching pattern.
+// selector selects topics by cluster, namespace, name and labels. A topic must match one pattern of every list that is not
+// empty.
 type selector struct {
 	clusters, namespaces, topics patterns
 	labels                       map[string]patterns
@@ -47,8 +51,8 @@ type patterns []string
 func (p patterns) match(name string) bool {
 	return len(p) == 0 || slices.ContainsFunc(p, func(pattern string) bool {
 		// Nearly all patterns are plain names or prefixes, which are faster to compare without path.Match.
-		if prefix, open := strings.CutSuffix(pattern, "*"); !strings.Contains(prefix, "*") && !strings.Contains(prefix, "?") {
-			return name == prefix || open && strings.HasPrefix(name, prefix)
+		if prefix, endsWithStar := strings.CutSuffix(pattern, "*"); !strings.Contains(prefix, "*") && !strings.Contains(prefix, "?") {
+			return name == prefix || endsWithStar && strings.HasPrefix(name, prefix)
 		}
 		matches, _ := path.Match(pattern, name) // Parse has checked the pattern
 		return matches
@@ -68,7 +72,7 @@ func (p *Policy) appliesTo(t *apiv1.KafkaTopic) bool {
 	return p.match.matches(t) && !slices.ContainsFunc(p.except, func(s selector) bool { return s.matches(t) })
 }
 
-// DependsOn reports whether a verdict of the policy can depend on a topic's namespace, and whether it can depend on the topic's
+// DependsOn reports whether the result of checking a topic against the policy can depend on the topic's namespace, and on its
 // cluster. Callers need this to check a manifest that has no namespace or no cluster label.
 func (p *Policy) DependsOn() (namespace, cluster bool) {
 	for _, s := range append(slices.Clip(p.except), p.match) {

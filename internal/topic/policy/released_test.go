@@ -40,7 +40,7 @@ func releasedPolicies() Set {
 				{Option: named("retention.ms"), min: "3600000", max: "2592000000"},
 				{Option: named("segment.bytes"), max: "536870912"},
 			},
-			onlyListedConfigs: true, protected: true, budget: new(int64(500)),
+			onlyListedConfigs: true, requiresProtection: true, partitionBudget: new(int64(500)),
 		},
 		{Name: "advice", Warn: true, partitions: &bound{Option: named("partitions"), oneOf: []string{"6", "12"}}},
 	}

@@ -13,18 +13,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// node is a part of a policy file. Reading it records mistakes instead of returning them, so that all are reported at once.
+// node is a YAML node in a file of topic policies. Its methods add mistakes to the file's list instead of returning errors, so
+// that all mistakes are reported at once.
 type node struct {
 	*yaml.Node
+	// path locates the node in messages, as in policies[0].match.
 	path string
-	file *file
+	file *policyFile
 }
 
-type file struct {
+// policyFile is the state that all nodes of one file share.
+type policyFile struct {
 	name     string
 	mistakes []error
-	// visited counts the nodes read so far, because YAML aliases can expand to a huge number of nodes.
-	visited int
+	// nodesRead counts the nodes read so far, because YAML aliases can expand to a huge number of nodes.
+	nodesRead int
 }
 
 // Limits of a policy file.
@@ -34,33 +37,34 @@ const (
 	maxMistakes = 20
 )
 
-func (n node) failf(format string, args ...any) {
+func (n node) addMistakef(format string, args ...any) {
 	if len(n.file.mistakes) < maxMistakes {
 		text := fmt.Sprintf("%s:%d: %s: %s", n.file.name, n.Line, n.path, fmt.Sprintf(format, args...))
 		n.file.mistakes = append(n.file.mistakes, errors.New(words.Printable(text)))
 	}
 }
 
-func (n node) child(of *yaml.Node, path string) node {
-	if n.file.visited++; n.file.visited > maxNodes {
-		n.failf("the policies have more than the limit of %d values", maxNodes)
-		of = &yaml.Node{}
+// child wraps a YAML node below n, and resolves it if it is an alias. pathSuffix is appended to the path of n.
+func (n node) child(yamlNode *yaml.Node, pathSuffix string) node {
+	if n.file.nodesRead++; n.file.nodesRead > maxNodes {
+		n.addMistakef("the policies have more than the limit of %d values", maxNodes)
+		yamlNode = &yaml.Node{}
 	}
-	return node{cmp.Or(of.Alias, of), n.path + path, n.file}
+	return node{cmp.Or(yamlNode.Alias, yamlNode), n.path + pathSuffix, n.file}
 }
 
 func (n node) isNull() bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 func (n node) text() string {
 	if n.Kind != yaml.ScalarNode || n.isNull() {
-		n.failf("must be a single value; put it in quotes if it begins with {, [ or *")
+		n.addMistakef("must be a single value; put it in quotes if it begins with {, [ or *")
 	}
 	return n.Value
 }
 
 func (n node) oneOf(values ...string) string {
 	if !slices.Contains(values, n.Value) {
-		n.failf("must be %s", words.OneOf(values))
+		n.addMistakef("must be %s", words.OneOf(values))
 	}
 	return n.Value
 }
@@ -79,11 +83,11 @@ func (n node) items() []node {
 	return items
 }
 
-// choices is like items, but rejects an empty list, which could mean either "all" or "none".
-func (n node) choices() []node {
+// nonEmptyItems is like items, but rejects an empty list, which could mean either "all" or "none".
+func (n node) nonEmptyItems() []node {
 	items := n.items()
 	if len(items) == 0 {
-		n.failf("the list is empty: add a value, or remove the field")
+		n.addMistakef("the list is empty: add a value, or remove the field")
 	}
 	return items
 }
@@ -92,7 +96,7 @@ func (n node) choices() []node {
 func (n node) entries() iter.Seq2[node, node] {
 	return func(yield func(key, value node) bool) {
 		if n.Kind != yaml.MappingNode {
-			n.failf("must have fields, as in {name: value}")
+			n.addMistakef("must have fields, as in {name: value}")
 			return
 		}
 		seen := map[string]bool{}
@@ -101,9 +105,9 @@ func (n node) entries() iter.Seq2[node, node] {
 			key := n.child(pair[0], path)
 			switch {
 			case key.Value == "<<":
-				key.failf("merge keys are not supported: all matching policies apply, so put the common part into a policy of its own")
+				key.addMistakef("merge keys are not supported: all matching policies apply, so put the common part into a policy of its own")
 			case seen[key.Value]:
-				key.failf("is set twice: remove one")
+				key.addMistakef("is set twice: remove one")
 			case !yield(key, n.child(pair[1], path)):
 				return
 			}
@@ -112,19 +116,20 @@ func (n node) entries() iter.Seq2[node, node] {
 	}
 }
 
-// fields has a reader for each field of a mapping.
-type fields map[string]func(node)
+// fieldReaders has a reader for each field of a mapping.
+type fieldReaders map[string]func(node)
 
-func (n node) read(known fields) {
+// readFields calls the reader of each field in a mapping. A field without a reader is a mistake.
+func (n node) readFields(readers fieldReaders) {
 	for key, value := range n.entries() {
-		if read, ok := known[key.Value]; ok {
+		if read, ok := readers[key.Value]; ok {
 			read(value)
 			continue
 		}
-		names := slices.Sorted(maps.Keys(known))
+		names := slices.Sorted(maps.Keys(readers))
 		if similar, ok := words.Nearest(key.Value, names); ok {
 			names = []string{similar}
 		}
-		key.failf("there is no such field: use %s", words.OneOf(names))
+		key.addMistakef("there is no such field: use %s", words.OneOf(names))
 	}
 }

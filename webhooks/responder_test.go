@@ -12,18 +12,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 )
 
-func TestEveryWarningNamesItsResource(t *testing.T) {
+func TestAdmissionWarningsIncludeTheKindAndNameOfTheObject(t *testing.T) {
 	t.Parallel()
 	const unlabeled, unreadable = `{"metadata":{"name":"orders"},"spec":{}}`, `{"metadata":{"name":"orders"},"spec":"unreadable"}`
 	broken := cached(t, listsFail)
 	deletions := func(kind string) admission.Handler {
-		return &handler{answers: silent(kind), validator: validator{source: broken, cache: broken.reader, live: broken.reader}}
+		return &handler{responder: silent(kind), validator: validator{source: broken, cache: broken.reader, apiServer: broken.reader}}
 	}
 	pool := nodePool(3, apiv1.RoleBroker)
 	pool.Status.NodeIDs = []int64{0, 1, 2}
 	stored := cached(t, interceptor.Funcs{}, runningKafka(), pool)
 	topics := topicHandler(t, stored)
-	scales := &scaleHandler{answers: silent(apiv1.KindKafkaNodePool), cache: stored.reader, validator: validator{source: stored}}
+	scales := &scaleHandler{responder: silent(apiv1.KindKafkaNodePool), cache: stored.reader, validator: validator{source: stored}}
 	for name, tc := range map[string]struct {
 		handler admission.Handler
 		request admissionv1.AdmissionRequest

@@ -1,0 +1,58 @@
+package loss
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// This file checks a request to alter a topic's configs, before it is sent to Kafka, for changes that would delete records,
+// such as a shorter retention.ms.
+
+// OfWrite returns the changes that can delete records if ops are applied to a topic. ops are the operations of one request to
+// alter the topic's configs. Brokers can have different defaults, so a change counts if it deletes records on any broker.
+func OfWrite(topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) []Change {
+	alteredConfigs := observed.TopicConfigs{}
+	for _, op := range ops {
+		alteredConfigs[op.Name] = observed.TopicConfig{Value: op.Value, Own: !op.Delete}
+	}
+	var changes []Change
+	for i, defaults := range brokers {
+		before := brokers.Observed(i, currentConfigs)
+		changes = Merge(changes, Compare(topic, before, func(config string) effective.Value {
+			switch c, changed := alteredConfigs[config]; {
+			case !changed:
+				return before(config)
+			case c.Own:
+				return effective.Observed(alteredConfigs)(config)
+			default:
+				return defaults(config)
+			}
+		}))
+	}
+	return changes
+}
+
+// HoldBack splits a request to alter a topic's configs into the operations that are safe to send, and the changes that are held
+// back because they can delete records.
+//
+// It repeats the check on the remaining operations, because an operation may be harmless only together with another that is
+// held back. For example, a request lowers retention.ms and changes cleanup.policy from delete to compact. Once the change to
+// compact is held back, the lower retention.ms would delete records too.
+func HoldBack(
+	topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers,
+) (harmlessOps []topicplan.ConfigOp, heldBack []Change) {
+	harmlessOps = slices.Clone(ops)
+	for {
+		changes := OfWrite(topic, currentConfigs, harmlessOps, brokers)
+		if len(changes) == 0 {
+			return harmlessOps, heldBack
+		}
+		heldBack = append(heldBack, changes...)
+		harmlessOps = slices.DeleteFunc(harmlessOps, func(op topicplan.ConfigOp) bool {
+			return slices.ContainsFunc(changes, func(c Change) bool { return c.Config == op.Name })
+		})
+	}
+}
