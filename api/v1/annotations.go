@@ -6,7 +6,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// HandedOver reports whether the Kafka has the annotation that lets Sluice run its cluster. It returns false for a nil Kafka.
+// HandedOver reports whether the user has handed the cluster over to Sluice: AnnotationSluiceManaged is "true", so Sluice runs
+// the Kafka nodes instead of Strimzi. It returns false for a nil Kafka.
 func (k *Kafka) HandedOver() bool {
 	return k != nil && k.Annotations[AnnotationSluiceManaged] == "true"
 }

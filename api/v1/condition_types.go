@@ -1,8 +1,8 @@
 package v1
 
-// Condition is one of Strimzi's status conditions.
+// Condition is a status condition in Strimzi's format.
 type Condition struct {
-	// Type identifies the condition.
+	// Type of the condition, such as Ready or Warning.
 	// +optional
 	Type string `json:"type,omitempty"`
 	// Status is True, False or Unknown.
@@ -12,10 +12,10 @@ type Condition struct {
 	// yyyy-MM-ddTHH:mm:ssZ in UTC.
 	// +optional
 	LastTransitionTime string `json:"lastTransitionTime,omitempty"`
-	// Reason is a single word in CamelCase.
+	// Reason names the cause, as one word in CamelCase.
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// Message for users.
+	// Message explains the condition to users.
 	// +optional
 	Message string `json:"message,omitempty"`
 }

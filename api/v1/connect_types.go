@@ -6,7 +6,8 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// KafkaConnect is a Kafka Connect cluster.
+// KafkaConnect is a Kafka Connect cluster that Strimzi runs. Sluice validates the resource and adds templated (per-pod)
+// volumes to the pods.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -35,7 +36,7 @@ type KafkaConnectList struct {
 	Items           []KafkaConnect `json:"items"`
 }
 
-// KafkaMirrorMaker2 is a MirrorMaker 2 cluster, which runs in Kafka Connect.
+// KafkaMirrorMaker2 is a MirrorMaker 2 cluster that Strimzi runs in Kafka Connect. Sluice treats it like a KafkaConnect.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -64,53 +65,53 @@ type KafkaMirrorMaker2List struct {
 	Items           []KafkaMirrorMaker2 `json:"items"`
 }
 
-// ConnectSpec has the common fields of KafkaConnect and KafkaMirrorMaker2.
+// ConnectSpec is the spec of both KafkaConnect and KafkaMirrorMaker2. From tls, authentication, target and mirrors, Sluice
+// reads only Secret names and cluster aliases. Strimzi before 1.2 names volumes after them, and a user's volumes must not have
+// the same names.
 type ConnectSpec struct {
 	// Replicas is the number of workers.
 	// +optional
 	Replicas *int64 `json:"replicas,omitempty"`
-	// TLS of the connection to Kafka. Only the names of Secrets are read from it.
+	// TLS configures the encryption of the connection to Kafka.
 	// +optional
 	TLS *apiextensionsv1.JSON `json:"tls,omitempty"`
-	// Authentication to Kafka. Only the names of Secrets are read from it.
+	// Authentication configures how the workers authenticate to Kafka.
 	// +optional
 	Authentication *apiextensionsv1.JSON `json:"authentication,omitempty"`
-	// Target of a MirrorMaker 2. Only its alias and the names of Secrets are read
-	// from it.
+	// Target is the Kafka cluster that MirrorMaker 2 copies to.
 	// +optional
 	Target *apiextensionsv1.JSON `json:"target,omitempty"`
-	// Mirrors of a MirrorMaker 2. Only aliases and the names of Secrets are read
-	// from them.
+	// Mirrors list the Kafka clusters that MirrorMaker 2 copies from.
 	// +optional
 	Mirrors *apiextensionsv1.JSON `json:"mirrors,omitempty"`
-	// Template customises the generated resources.
+	// Template customizes the generated resources.
 	// +optional
 	Template *ConnectTemplate `json:"template,omitempty"`
 
-	// Written is the JSON that the spec was decoded from. Admission reads the other fields from
-	// it, so that none of their values can make the resource unreadable. It is not encoded.
+	// Written is the raw JSON that the spec was decoded from, and is never encoded. The admission rules use it for the fields
+	// that this struct lacks. Those fields are left out so that an invalid value cannot make the resource fail to decode.
 	Written string `json:"-"`
 }
 
 // UnmarshalJSON implements json.Unmarshaler, and sets Written.
 func (s *ConnectSpec) UnmarshalJSON(data []byte) error {
-	type plain ConnectSpec
+	type withoutUnmarshaler ConnectSpec
 	s.Written = string(data)
-	return utiljson.Unmarshal(data, (*plain)(s))
+	return utiljson.Unmarshal(data, (*withoutUnmarshaler)(s))
 }
 
-// ConnectTemplate customises what is generated for Connect workers.
+// ConnectTemplate customizes the pods and containers of Connect workers.
 type ConnectTemplate struct {
-	// Pod template.
+	// Pod customizes the worker pods.
 	// +optional
 	Pod *PodTemplate `json:"pod,omitempty"`
-	// ConnectContainer is the container of the worker.
+	// ConnectContainer customizes the worker's container.
 	// +optional
 	ConnectContainer *ContainerTemplate `json:"connectContainer,omitempty"`
-	// InitContainer is the init container named kafka-init.
+	// InitContainer customizes the init container named kafka-init.
 	// +optional
 	InitContainer *ContainerTemplate `json:"initContainer,omitempty"`
-	// BuildPod is the pod that builds the Connect image.
+	// BuildPod customizes the pod that builds the Connect image.
 	// +optional
 	BuildPod *OtherPodTemplate `json:"buildPod,omitempty"`
 }

@@ -1,6 +1,6 @@
 package v1
 
-// ReasonInvalidResource is the name that this constant had in earlier releases.
+// ReasonInvalidResource is the name that ReasonInvalidResourceException had in earlier releases.
 //
 // Deprecated: Use ReasonInvalidResourceException.
 const ReasonInvalidResource = ReasonInvalidResourceException

@@ -1,11 +1,11 @@
-// Package v1 holds the Go types of Strimzi's API group kafka.strimzi.io,
-// version v1, as far as Sluice uses them.
+// Package v1 holds the Go types of Strimzi's API group kafka.strimzi.io, version v1. The types have only the fields that Sluice
+// uses.
 //
-// The generated schemas preserve fields that these types do not have. A typed Update would
-// still drop them, so a user's resource is only changed with patches.
+// The generated CRDs preserve fields that these types lack. An Update with one of these types would still drop such fields, so
+// Sluice changes a user's resource only with patches.
 //
-// Numbers are int64 and times are strings, because a value that the schema allows must never
-// make a whole list unreadable.
+// Numbers are int64 and times are strings, so that every value that the CRDs allow can be decoded. One resource that failed to
+// decode would make listing all resources of its kind fail.
 //
 // +kubebuilder:object:generate=true
 // +groupName=kafka.strimzi.io

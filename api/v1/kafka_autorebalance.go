@@ -1,35 +1,34 @@
 package v1
 
-// AnnotationAutoRebalance on a Kafka lists the modes in which Sluice moves replicas when the cluster is scaled, such as
-// "add-brokers,remove-brokers". Without the annotation, the modes come from spec.cruiseControl.autoRebalance. By default, both
-// of these modes are enabled.
+// AnnotationAutoRebalance on a Kafka lists the modes of the rebalances that Sluice starts automatically, such as
+// "add-brokers,remove-brokers". Without the annotation, the modes come from spec.cruiseControl.autoRebalance. If neither is
+// set, add-brokers and remove-brokers are enabled.
 const AnnotationAutoRebalance = "sluice.dev/auto-rebalance"
 
 // AutoRebalanceNone is the value of AnnotationAutoRebalance that disables automatic rebalances.
 const AutoRebalanceNone = "none"
 
-// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay in the cluster, as far as Sluice knew
-// of them and they had started when the removal was planned. Sluice sets the annotation, and plans the removal again when a
-// broker appears that is not in the list.
+// AnnotationPlannedFor is set by Sluice on the KafkaRebalance of a scale-down. It lists the remaining brokers that the plan
+// took into account, which excludes new brokers that failed to start in time. When a broker appears that is not in the list,
+// Sluice plans the scale-down again.
 const AnnotationPlannedFor = "sluice.dev/planned-for-brokers"
 
-// FinalizerAutoRebalance is on the KafkaRebalances that start when a cluster is scaled.
+// FinalizerAutoRebalance keeps the KafkaRebalance of an automatic rebalance until Sluice is done with it.
 const FinalizerAutoRebalance = "strimzi.io/auto-rebalancing"
 
-// ConditionRebalancing of a Kafka has the progress of an automatic rebalance.
+// ConditionRebalancing is the condition of a Kafka that reports the progress of an automatic rebalance.
 const ConditionRebalancing = "Rebalancing"
 
 // ModeImbalance is the mode of auto-rebalance that balances a cluster whose load has become uneven. It is not a valid mode of
 // a KafkaRebalance.
 const ModeImbalance = "imbalance"
 
-// States of auto-rebalance.
+// Values of AutoRebalanceStatus.State.
 const (
 	AutoRebalanceIdle        = "Idle"
 	AutoRebalanceOnScaleDown = "RebalanceOnScaleDown"
 	AutoRebalanceOnScaleUp   = "RebalanceOnScaleUp"
-	// AutoRebalanceOnImbalance is never written by Sluice, because Strimzi's CRD refuses this state. If a status has it,
-	// Sluice treats it as Idle.
+	// AutoRebalanceOnImbalance is never written by Sluice, because Strimzi's CRD refuses this state. Sluice reads it as Idle.
 	AutoRebalanceOnImbalance = "RebalanceOnImbalance"
 )
 
@@ -41,17 +40,17 @@ type AutoRebalanceStatus struct {
 	// LastTransitionTime is when a rebalance last began or ended.
 	// +optional
 	LastTransitionTime string `json:"lastTransitionTime,omitempty"`
-	// Modes that are running or waiting.
+	// Modes lists the automatic rebalances that are running or waiting.
 	// +optional
 	Modes []AutoRebalanceModeStatus `json:"modes,omitempty"`
 }
 
-// AutoRebalanceModeStatus has the brokers of one mode.
+// AutoRebalanceModeStatus is an automatic rebalance that is running or waiting.
 type AutoRebalanceModeStatus struct {
 	// Mode is add-brokers or remove-brokers.
 	// +optional
 	Mode string `json:"mode,omitempty"`
-	// Brokers to fill or to empty.
+	// Brokers are the IDs of the brokers to fill or to empty.
 	// +optional
 	Brokers []int64 `json:"brokers,omitempty"`
 }

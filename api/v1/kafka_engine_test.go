@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestKafkaAnnotationsAndSpecChooseBetweenCruiseControlAndTheBuiltinEngineForTopicChanges(t *testing.T) {
+func TestEngineForReplicationFactorChangesDependsOnTheKafkasAnnotationsAndSpec(t *testing.T) {
 	t.Parallel()
 	deployed := &CruiseControlSpec{}
 	for name, tc := range map[string]struct {
@@ -44,7 +44,7 @@ func TestParseCruiseControlURLAcceptsOnlyAServiceInTheKafkasNamespace(t *testing
 	for want, texts := range map[string][]string{
 		"must be the URL of a Service": {
 			"", "cc:9090", "ftp://cc", "http://me:hunter2@cc", "http://cc?password=hunter2", "http://cc#a", "http://cc/../a", "http://cc/%2e", "http://cc\n",
-			"http://169.254.169.254", "http://[::1]", "http://cc.kafka.example.com", "http://cc/" + strings.Repeat("a", maxURL),
+			"http://169.254.169.254", "http://[::1]", "http://cc.kafka.example.com", "http://cc/" + strings.Repeat("a", maxURLLength),
 		},
 		"namespace kafka, not in other": {"http://cc.other", "http://cc.other.svc.kafka"},
 		"port from 1 to 65535":          {"http://cc:0", "http://cc:65536"},

@@ -1,12 +1,13 @@
 package v1
 
-// Annotations with which users control the rebalances of a Kafka that has AnnotationSluiceRebalance. Sluice never writes them.
-// It reports proposals and progress in the ConfigMap <kafka>-sluice-rebalance.
+// Annotations with which users control the rebalances of a Kafka that Strimzi runs and that has AnnotationSluiceRebalance.
+// Sluice only reads these annotations. It reports rebalance proposals and progress in the ConfigMap <kafka>-sluice-rebalance.
 const (
-	// AnnotationRebalanceRequest asks for a proposal: "full", "leaders", "relieve", or "relieve:70%". Any text
-	// may follow after an "@", and each new value is a new request.
+	// AnnotationRebalanceRequest asks for a rebalance proposal. "full" balances the whole cluster, "leaders" changes only
+	// leaders, and "relieve" or "relieve:70%" moves just enough replicas to bring the fullest disks below a limit. Each new
+	// value is a new request. To repeat a request, append "@" and any text, as in "full@2".
 	AnnotationRebalanceRequest = "sluice.dev/rebalance-request"
-	// AnnotationRebalanceApprove is the ID of the proposal that may start.
+	// AnnotationRebalanceApprove approves a proposal, which starts the rebalance. Its value is the ID of the proposal.
 	AnnotationRebalanceApprove = "sluice.dev/rebalance-approve"
 	// AnnotationReplicationThrottle is how many bytes each broker may copy in a second, such as "50MB".
 	AnnotationReplicationThrottle = "sluice.dev/replication-throttle"

@@ -2,65 +2,65 @@ package v1
 
 import apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-// KafkaTemplate customises what is generated for Kafka nodes.
+// KafkaTemplate customizes the Kubernetes objects that are generated for Kafka nodes.
 type KafkaTemplate struct {
-	// Pod template.
+	// Pod customizes the Kafka pods.
 	// +optional
 	Pod *PodTemplate `json:"pod,omitempty"`
-	// KafkaContainer is the container named kafka.
+	// KafkaContainer customizes the container named kafka.
 	// +optional
 	KafkaContainer *ContainerTemplate `json:"kafkaContainer,omitempty"`
-	// InitContainer is the init container named kafka-init.
+	// InitContainer customizes Strimzi's kafka-init container.
 	// +optional
 	InitContainer *ContainerTemplate `json:"initContainer,omitempty"`
-	// PodSet that holds the pods.
+	// PodSet customizes the StrimziPodSet.
 	// +optional
 	PodSet *apiextensionsv1.JSON `json:"podSet,omitempty"`
-	// BootstrapService connects clients to any broker.
+	// BootstrapService customizes the Service that clients first connect to.
 	// +optional
 	BootstrapService *InternalServiceTemplate `json:"bootstrapService,omitempty"`
-	// BrokersService provides the DNS names of the pods.
+	// BrokersService customizes the headless Service that gives pods their DNS names.
 	// +optional
 	BrokersService *InternalServiceTemplate `json:"brokersService,omitempty"`
-	// PersistentVolumeClaim of a disk.
+	// PersistentVolumeClaim customizes the nodes' PVCs.
 	// +optional
 	PersistentVolumeClaim *ResourceTemplate `json:"persistentVolumeClaim,omitempty"`
-	// PodDisruptionBudget of all nodes.
+	// PodDisruptionBudget customizes the nodes' PDB.
 	// +optional
 	PodDisruptionBudget *PodDisruptionBudgetTemplate `json:"podDisruptionBudget,omitempty"`
-	// ServiceAccount of the nodes.
+	// ServiceAccount customizes the pods' ServiceAccount.
 	// +optional
 	ServiceAccount *apiextensionsv1.JSON `json:"serviceAccount,omitempty"`
-	// ExternalBootstrapService of external listeners.
+	// ExternalBootstrapService customizes external bootstrap Services.
 	// +optional
 	ExternalBootstrapService *apiextensionsv1.JSON `json:"externalBootstrapService,omitempty"`
-	// PerPodService of external listeners.
+	// PerPodService customizes each broker's external Services.
 	// +optional
 	PerPodService *apiextensionsv1.JSON `json:"perPodService,omitempty"`
-	// ExternalBootstrapRoute of external listeners.
+	// ExternalBootstrapRoute customizes OpenShift bootstrap Routes.
 	// +optional
 	ExternalBootstrapRoute *apiextensionsv1.JSON `json:"externalBootstrapRoute,omitempty"`
-	// PerPodRoute of external listeners.
+	// PerPodRoute customizes each broker's Routes.
 	// +optional
 	PerPodRoute *apiextensionsv1.JSON `json:"perPodRoute,omitempty"`
-	// ExternalBootstrapIngress of external listeners.
+	// ExternalBootstrapIngress customizes bootstrap Ingresses.
 	// +optional
 	ExternalBootstrapIngress *apiextensionsv1.JSON `json:"externalBootstrapIngress,omitempty"`
-	// PerPodIngress of external listeners.
+	// PerPodIngress customizes each broker's Ingresses.
 	// +optional
 	PerPodIngress *apiextensionsv1.JSON `json:"perPodIngress,omitempty"`
-	// ClusterCACert is the Secret with the CA of the cluster.
+	// ClusterCACert customizes the Secret with the cluster CA certificate.
 	// +optional
 	ClusterCACert *apiextensionsv1.JSON `json:"clusterCaCert,omitempty"`
-	// JMXSecret is the Secret with the JMX credentials.
+	// JMXSecret customizes the Secret with the JMX credentials.
 	// +optional
 	JMXSecret *apiextensionsv1.JSON `json:"jmxSecret,omitempty"`
-	// ClusterRoleBinding lets nodes read their rack.
+	// ClusterRoleBinding customizes the binding that lets pods look up their rack.
 	// +optional
 	ClusterRoleBinding *apiextensionsv1.JSON `json:"clusterRoleBinding,omitempty"`
 }
 
-// InternalServiceTemplate customises a service inside Kubernetes.
+// InternalServiceTemplate customizes a Service for clients inside Kubernetes.
 type InternalServiceTemplate struct {
 	ResourceTemplate `json:",inline"`
 	// IPFamilyPolicy is SingleStack, PreferDualStack or RequireDualStack.
@@ -71,7 +71,7 @@ type InternalServiceTemplate struct {
 	IPFamilies []string `json:"ipFamilies,omitempty"`
 }
 
-// PodDisruptionBudgetTemplate customises a PodDisruptionBudget.
+// PodDisruptionBudgetTemplate customizes a PodDisruptionBudget.
 type PodDisruptionBudgetTemplate struct {
 	ResourceTemplate `json:",inline"`
 	// MaxUnavailable is how many pods may be unavailable at the same time.

@@ -5,16 +5,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Types of listeners that Sluice opens.
+// The listener types that Sluice supports.
 const (
 	// ListenerInternal is for clients inside Kubernetes.
 	ListenerInternal = "internal"
-	// ListenerNodePort and ListenerLoadBalancer have a Service of that type for each broker.
+	// ListenerNodePort and ListenerLoadBalancer are for external clients. Each broker gets a Service of that type.
 	ListenerNodePort     = "nodeport"
 	ListenerLoadBalancer = "loadbalancer"
 )
 
-// Sources of a node's rack.
+// Values of Rack.Type, which says where a broker's rack comes from.
 const (
 	RackTopologyLabel       = "topology-label"
 	RackEnvironmentVariable = "environment-variable"
@@ -54,7 +54,7 @@ type KafkaList struct {
 
 // KafkaSpec is the specification of a Kafka cluster.
 type KafkaSpec struct {
-	// Kafka configures the nodes.
+	// Kafka configures the Kafka nodes: the brokers and controllers.
 	// +optional
 	Kafka KafkaClusterSpec `json:"kafka,omitempty"`
 	// EntityOperator configures Strimzi's topic and user operators.
@@ -69,16 +69,16 @@ type KafkaSpec struct {
 	// ClusterCA configures the CA that issues the certificates of the nodes.
 	// +optional
 	ClusterCA *apiextensionsv1.JSON `json:"clusterCa,omitempty"`
-	// ClientsCA configures the CA that issues the certificates of the users.
+	// ClientsCA configures the CA that issues client certificates.
 	// +optional
 	ClientsCA *apiextensionsv1.JSON `json:"clientsCa,omitempty"`
-	// MaintenanceTimeWindows are when the auto-rebalance mode imbalance may start.
+	// MaintenanceTimeWindows are cron expressions that limit when an automatic rebalance of mode imbalance may start.
 	// +optional
 	MaintenanceTimeWindows *apiextensionsv1.JSON `json:"maintenanceTimeWindows,omitempty"`
 }
 
-// Defaults of validityDays and renewalDays in spec.clusterCa and spec.clientsCa (CertificateAuthority in
-// Strimzi).
+// Defaults of validityDays and renewalDays in spec.clusterCa and spec.clientsCa. They come from Strimzi's class
+// CertificateAuthority.
 const (
 	DefaultValidityDays = 365
 	DefaultRenewalDays  = 30
@@ -89,35 +89,35 @@ type KafkaClusterSpec struct {
 	// Version of Kafka. The default is the newest supported version.
 	// +optional
 	Version string `json:"version,omitempty"`
-	// MetadataVersion is the finalized KRaft metadata version.
+	// MetadataVersion is the KRaft metadata version (metadata.version) that the cluster should use.
 	// +optional
 	MetadataVersion string `json:"metadataVersion,omitempty"`
-	// Image of the nodes' containers.
+	// Image is the container image of the Kafka nodes.
 	// +optional
 	Image string `json:"image,omitempty"`
-	// Listeners for clients.
+	// Listeners are the endpoints that clients connect to.
 	// +optional
 	Listeners []KafkaListener `json:"listeners,omitempty"`
-	// Config holds broker options.
+	// Config holds broker configs, such as min.insync.replicas.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Config Config `json:"config,omitempty"`
-	// Template customises the generated resources. The template.pod of a pool replaces
-	// this one completely.
+	// Template customizes the generated resources. If a KafkaNodePool sets template.pod, its nodes ignore the template.pod
+	// here.
 	// +optional
 	Template *KafkaTemplate `json:"template,omitempty"`
-	// JVMOptions of the nodes. Those of a pool replace them completely.
+	// JVMOptions configure the JVM of the nodes. If a KafkaNodePool sets jvmOptions, its nodes ignore this field.
 	// +optional
 	JVMOptions *JVMOptions `json:"jvmOptions,omitempty"`
-	// Rack is where the rack of a node is configured.
+	// Rack says how a broker finds its rack (broker.rack).
 	// +optional
 	Rack *Rack `json:"rack,omitempty"`
-	// Authorization of clients.
+	// Authorization configures how clients are authorized.
 	// +optional
 	Authorization *apiextensionsv1.JSON `json:"authorization,omitempty"`
-	// BrokerRackInitImage is the image of the container that reads the rack.
+	// BrokerRackInitImage is the image of Strimzi's init container that looks up the rack.
 	// +optional
 	BrokerRackInitImage *apiextensionsv1.JSON `json:"brokerRackInitImage,omitempty"`
 	// JMXOptions configure the nodes' JMX port.
@@ -143,97 +143,97 @@ type KafkaClusterSpec struct {
 	Quotas *apiextensionsv1.JSON `json:"quotas,omitempty"`
 }
 
-// Rack is where the rack of a node is configured.
+// Rack says how a broker finds its rack (broker.rack).
 type Rack struct {
-	// Type is topology-label, the default, or environment-variable.
+	// Type is topology-label (the default) or environment-variable.
 	// +optional
 	Type string `json:"type,omitempty"`
-	// TopologyKey is the label of the Kubernetes node that names its rack.
+	// TopologyKey is the Kubernetes node label whose value is the rack, such as topology.kubernetes.io/zone.
 	// +optional
 	TopologyKey string `json:"topologyKey,omitempty"`
-	// EnvVarName is the variable that names the rack, for type
-	// environment-variable.
+	// EnvVarName is the environment variable that holds the rack, if type is environment-variable.
 	// +optional
 	EnvVarName *apiextensionsv1.JSON `json:"envVarName,omitempty"`
 }
 
-// KafkaListener is a listener for clients.
+// KafkaListener is an endpoint that clients connect to.
 type KafkaListener struct {
-	// Name of the listener, unique in the cluster.
+	// Name of the listener. It must be unique in the Kafka cluster.
 	// +optional
 	Name string `json:"name,omitempty"`
-	// Port inside Kubernetes, unique in the cluster.
+	// Port of the listener inside Kubernetes. It must be unique in the Kafka cluster.
 	// +optional
 	Port int64 `json:"port,omitempty"`
 	// Type is internal, cluster-ip, nodeport, loadbalancer, ingress or route.
 	// +optional
 	Type string `json:"type,omitempty"`
-	// TLS encrypts the listener.
+	// TLS, if true, encrypts the listener's connections.
 	// +optional
 	TLS bool `json:"tls,omitempty"`
-	// Authentication of clients.
+	// Authentication configures how clients authenticate.
 	// +optional
 	Authentication *apiextensionsv1.JSON `json:"authentication,omitempty"`
 	// Configuration holds further settings of the listener.
 	// +optional
 	Configuration *apiextensionsv1.JSON `json:"configuration,omitempty"`
-	// NetworkPolicyPeers are the clients that may connect.
+	// NetworkPolicyPeers are the clients that the NetworkPolicy lets connect.
 	// +optional
 	NetworkPolicyPeers *apiextensionsv1.JSON `json:"networkPolicyPeers,omitempty"`
 }
 
 // EntityOperatorSpec configures Strimzi's topic and user operators.
 type EntityOperatorSpec struct {
-	// TopicOperator, if set, runs Strimzi's topic operator.
+	// TopicOperator, if set, makes Strimzi run its Topic Operator.
 	// +optional
 	TopicOperator *apiextensionsv1.JSON `json:"topicOperator,omitempty"`
-	// UserOperator, if set, runs Strimzi's user operator.
+	// UserOperator, if set, makes Strimzi run its User Operator. In a cluster that Sluice runs, it provides a
+	// certificate and network access for a User Operator that you deploy yourself.
 	// +optional
 	UserOperator *apiextensionsv1.JSON `json:"userOperator,omitempty"`
-	// Template customises the generated resources.
+	// Template customizes the generated resources.
 	// +optional
 	Template *OtherTemplate `json:"template,omitempty"`
 }
 
-// HasUserOperator reports whether Strimzi's user operator is desired.
+// HasUserOperator reports whether spec.entityOperator.userOperator is set.
 func (s KafkaSpec) HasUserOperator() bool {
 	return s.EntityOperator != nil && s.EntityOperator.UserOperator != nil
 }
 
 // CruiseControlSpec configures Cruise Control.
 type CruiseControlSpec struct {
-	// AutoRebalance lists the rebalances that start when the cluster is scaled.
+	// AutoRebalance lists the rebalances that start automatically, such as after a scale-up.
 	// +optional
 	AutoRebalance []AutoRebalance `json:"autoRebalance,omitempty"`
-	// Config holds options of Cruise Control.
+	// Config holds Cruise Control's configuration properties.
 	// +optional
 	Config *apiextensionsv1.JSON `json:"config,omitempty"`
-	// APIUsers are further users of its REST API.
+	// APIUsers are additional users of Cruise Control's REST API.
 	// +optional
 	APIUsers *apiextensionsv1.JSON `json:"apiUsers,omitempty"`
-	// Resources of its container.
+	// Resources of the Cruise Control container.
 	// +optional
 	Resources *apiextensionsv1.JSON `json:"resources,omitempty"`
-	// JVMOptions of its container.
+	// JVMOptions configure Cruise Control's JVM.
 	// +optional
 	JVMOptions *apiextensionsv1.JSON `json:"jvmOptions,omitempty"`
-	// Logging configures its log levels.
+	// Logging configures Cruise Control's log levels.
 	// +optional
 	Logging *apiextensionsv1.JSON `json:"logging,omitempty"`
-	// MetricsConfig configures its metrics exporter.
+	// MetricsConfig configures Cruise Control's metrics exporter.
 	// +optional
 	MetricsConfig *apiextensionsv1.JSON `json:"metricsConfig,omitempty"`
-	// Template customises the generated resources.
+	// Template customizes the generated resources.
 	// +optional
 	Template *OtherTemplate `json:"template,omitempty"`
 }
 
-// AutoRebalance is a rebalance that starts when the cluster is scaled.
+// AutoRebalance enables one mode of automatic rebalancing.
 type AutoRebalance struct {
-	// Mode is add-brokers, remove-brokers or imbalance.
+	// Mode is add-brokers (after a scale-up), remove-brokers (before a scale-down) or imbalance (when load is uneven).
 	// +optional
 	Mode string `json:"mode,omitempty"`
-	// Template is the KafkaRebalance that its specification is copied from.
+	// Template names a KafkaRebalance whose spec the automatic rebalance copies.
 	// +optional
 	Template *TemplateReference `json:"template,omitempty"`
 }
@@ -247,10 +247,10 @@ type TemplateReference struct {
 
 // KafkaExporterSpec configures the Kafka Exporter.
 type KafkaExporterSpec struct {
-	// Resources of its container.
+	// Resources of the Kafka Exporter container.
 	// +optional
 	Resources *apiextensionsv1.JSON `json:"resources,omitempty"`
-	// Template customises the generated resources.
+	// Template customizes the generated resources.
 	// +optional
 	Template *OtherTemplate `json:"template,omitempty"`
 }
@@ -266,24 +266,24 @@ type KafkaStatus struct {
 	// ClusterID is Kafka's own cluster ID.
 	// +optional
 	ClusterID string `json:"clusterId,omitempty"`
-	// KafkaVersion is the version in use.
+	// KafkaVersion is the Kafka version in use.
 	// +optional
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
-	// KafkaMetadataVersion is the finalized metadata version.
+	// KafkaMetadataVersion is the KRaft metadata version in use.
 	// +optional
 	KafkaMetadataVersion string `json:"kafkaMetadataVersion,omitempty"`
-	// KafkaNodePools of the cluster.
+	// KafkaNodePools lists the cluster's node pools.
 	// +optional
 	KafkaNodePools []UsedNodePool `json:"kafkaNodePools,omitempty"`
-	// AutoRebalance is the state of the rebalances that start when the cluster is scaled.
+	// AutoRebalance is the state of automatic rebalancing.
 	// +optional
 	AutoRebalance *AutoRebalanceStatus `json:"autoRebalance,omitempty"`
-	// Listeners with the addresses for clients.
+	// Listeners lists the addresses of each listener.
 	// +optional
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
 }
 
-// UsedNodePool names a KafkaNodePool in the same namespace.
+// UsedNodePool names one of the cluster's KafkaNodePools, in the same namespace.
 type UsedNodePool struct {
 	// Name of the KafkaNodePool.
 	// +optional
@@ -301,7 +301,7 @@ type ListenerStatus struct {
 	// BootstrapServers is a comma-separated list of host:port.
 	// +optional
 	BootstrapServers string `json:"bootstrapServers,omitempty"`
-	// Certificates of the CAs that verify the brokers of a TLS listener, in PEM format.
+	// Certificates are the CA certificates, in PEM format, that clients of a TLS listener must trust.
 	// +optional
 	Certificates []string `json:"certificates,omitempty"`
 }

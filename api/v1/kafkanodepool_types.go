@@ -5,7 +5,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Roles of a node.
+// Roles of a Kafka node.
 const (
 	RoleBroker     = "broker"
 	RoleController = "controller"
@@ -18,7 +18,7 @@ const (
 	StorageJBOD            = "jbod"
 )
 
-// KafkaNodePool is a set of identical nodes of a Kafka cluster.
+// KafkaNodePool is a set of Kafka nodes (brokers or controllers) with the same configuration.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -60,61 +60,61 @@ type KafkaNodePoolSpec struct {
 	// Roles of the nodes: broker, controller or both.
 	// +optional
 	Roles []string `json:"roles,omitempty"`
-	// Resources of every node, as Kubernetes' ResourceRequirements.
+	// Resources are the CPU and memory requests and limits of each node.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Resources *apiextensionsv1.JSON `json:"resources,omitempty"`
-	// JVMOptions of every node. They replace those of the Kafka completely.
+	// JVMOptions configure the JVM of each node. If set, they replace all of the Kafka's spec.kafka.jvmOptions.
 	// +optional
 	JVMOptions *JVMOptions `json:"jvmOptions,omitempty"`
-	// Storage of every node.
+	// Storage configures the disks of each node.
 	// +optional
 	Storage *Storage `json:"storage,omitempty"`
-	// Template customises the generated resources.
+	// Template customizes the generated resources.
 	// +optional
 	Template *KafkaTemplate `json:"template,omitempty"`
 }
 
-// Storage of a node.
+// Storage configures the disks of a node: one volume, or several with type jbod.
 type Storage struct {
 	SingleVolume `json:",inline"`
-	// Volumes of storage type jbod.
+	// Volumes lists the node's disks if type is jbod.
 	// +optional
 	Volumes []SingleVolume `json:"volumes,omitempty"`
 }
 
 // SingleVolume is one disk of a node.
 type SingleVolume struct {
-	// ID of the volume, unique in its node; required for jbod.
+	// ID of the volume, unique within a node. The volumes of jbod storage require it.
 	// +optional
 	ID *int64 `json:"id,omitempty"`
-	// Type is ephemeral, persistent-claim or, for the whole storage, jbod.
+	// Type is ephemeral, persistent-claim or jbod. An entry of volumes cannot be jbod.
 	// +optional
 	Type string `json:"type,omitempty"`
-	// Size of a persistent claim, as a Kubernetes quantity.
+	// Size of the PersistentVolumeClaim (PVC), such as 100Gi.
 	// +optional
 	Size string `json:"size,omitempty"`
-	// DeleteClaim deletes the claim together with its node.
+	// DeleteClaim, if true, deletes the PVC when its Kafka node is removed.
 	// +optional
 	DeleteClaim bool `json:"deleteClaim,omitempty"`
-	// Class is the storage class of a persistent claim.
+	// Class is the StorageClass of the PVC.
 	// +optional
 	Class string `json:"class,omitempty"`
-	// Selector has the labels of the volumes that a persistent claim can use.
+	// Selector lists the labels that a PersistentVolume needs to be bound to the PVC.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Selector *apiextensionsv1.JSON `json:"selector,omitempty"`
-	// VolumeAttributesClass of a persistent claim.
+	// VolumeAttributesClass of the PVC.
 	// +optional
 	VolumeAttributesClass string `json:"volumeAttributesClass,omitempty"`
-	// SizeLimit of an ephemeral volume, as a Kubernetes quantity.
+	// SizeLimit of an ephemeral volume, such as 10Gi.
 	// +optional
 	SizeLimit string `json:"sizeLimit,omitempty"`
-	// KraftMetadata set to shared puts the metadata log on this volume.
+	// KraftMetadata, if set to "shared", puts the KRaft metadata log on this volume.
 	// +optional
 	KraftMetadata string `json:"kraftMetadata,omitempty"`
 }
@@ -127,7 +127,7 @@ type KafkaNodePoolStatus struct {
 	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// NodeIDs in use.
+	// NodeIDs are the IDs of the pool's Kafka nodes.
 	// +optional
 	NodeIDs []int64 `json:"nodeIds,omitempty"`
 	// ClusterID is Kafka's own cluster ID.

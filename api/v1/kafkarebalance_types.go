@@ -13,7 +13,7 @@ const (
 	ModeRemoveDisks   = "remove-disks"
 )
 
-// RebalanceState is the type of the condition with the state of a KafkaRebalance.
+// RebalanceState is the state of a KafkaRebalance. The status reports it as the type of a condition.
 type RebalanceState string
 
 // States of a KafkaRebalance.
@@ -63,67 +63,64 @@ type KafkaRebalanceList struct {
 
 // KafkaRebalanceSpec is the specification of a rebalance.
 type KafkaRebalanceSpec struct {
-	// Mode is full, the default, add-brokers, remove-brokers or remove-disks.
+	// Mode is full (the default), add-brokers, remove-brokers or remove-disks.
 	// +optional
 	Mode string `json:"mode,omitempty"`
-	// Brokers to fill or to empty.
+	// Brokers are the IDs of the brokers to fill (mode add-brokers) or to empty (mode remove-brokers).
 	// +optional
 	Brokers []int64 `json:"brokers,omitempty"`
-	// Goals for Cruise Control.
+	// Goals are the optimization goals of Cruise Control, such as RackAwareGoal.
 	// +optional
 	Goals []string `json:"goals,omitempty"`
-	// SkipHardGoalCheck lets Cruise Control ignore some of its hard goals.
+	// SkipHardGoalCheck, if true, allows a list of goals that omits some of Cruise Control's hard goals.
 	// +optional
 	SkipHardGoalCheck bool `json:"skipHardGoalCheck,omitempty"`
-	// RebalanceDisk moves replicas only between the disks of a broker.
+	// RebalanceDisk, if true, moves replicas only between the disks of each broker.
 	// +optional
 	RebalanceDisk bool `json:"rebalanceDisk,omitempty"`
-	// ExcludedTopics is a regular expression; topics whose whole name matches it keep
-	// their replicas.
+	// ExcludedTopics is a regular expression. The replicas of topics whose whole name matches it are not moved.
 	// +optional
 	ExcludedTopics string `json:"excludedTopics,omitempty"`
-	// ConcurrentPartitionMovementsPerBroker limits the replicas that are copied to and from
-	// a broker at the same time.
+	// ConcurrentPartitionMovementsPerBroker limits how many replicas are copied to and from a broker at a time.
 	// +optional
 	ConcurrentPartitionMovementsPerBroker int64 `json:"concurrentPartitionMovementsPerBroker,omitempty"`
-	// ConcurrentIntraBrokerPartitionMovements limits the replicas that move between the
-	// disks of a broker at the same time.
+	// ConcurrentIntraBrokerPartitionMovements limits how many replicas move between the disks of a broker at a time.
 	// +optional
 	ConcurrentIntraBrokerPartitionMovements int64 `json:"concurrentIntraBrokerPartitionMovements,omitempty"`
-	// ConcurrentLeaderMovements limits the partitions that change their leader at the same time.
+	// ConcurrentLeaderMovements limits how many partitions change their leader at a time.
 	// +optional
 	ConcurrentLeaderMovements int64 `json:"concurrentLeaderMovements,omitempty"`
-	// ReplicationThrottle limits the bytes per second that each broker sends and receives
-	// for replicas that move. By default Sluice uses the bandwidth that the cluster can spare.
+	// ReplicationThrottle limits the bytes per second that each broker sends and receives to move replicas. By default,
+	// Sluice's built-in engine adapts the throttle to the cluster's spare bandwidth.
 	// +optional
 	ReplicationThrottle int64 `json:"replicationThrottle,omitempty"`
-	// ReplicaMovementStrategies order the moves of Cruise Control.
+	// ReplicaMovementStrategies decide the order in which Cruise Control moves replicas.
 	// +optional
 	ReplicaMovementStrategies []string `json:"replicaMovementStrategies,omitempty"`
-	// MoveReplicasOffVolumes lists the disks to empty.
+	// MoveReplicasOffVolumes lists the disks to empty in mode remove-disks.
 	// +optional
 	MoveReplicasOffVolumes []BrokerVolumes `json:"moveReplicasOffVolumes,omitempty"`
 }
 
 // BrokerVolumes names disks of one broker.
 type BrokerVolumes struct {
-	// BrokerID of the broker.
+	// BrokerID is the ID of the broker.
 	// +optional
 	BrokerID *int64 `json:"brokerId,omitempty"`
-	// VolumeIDs of its JBOD volumes.
+	// VolumeIDs are the IDs of the broker's JBOD volumes.
 	// +optional
 	VolumeIDs []int64 `json:"volumeIds,omitempty"`
 }
 
 // KafkaRebalanceStatus is the observed state of a rebalance.
 type KafkaRebalanceStatus struct {
-	// Conditions have the state of the rebalance.
+	// Conditions of the rebalance. Its state, such as ProposalReady, is the type of a condition.
 	// +optional
 	Conditions []Condition `json:"conditions,omitempty"`
 	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// SessionID identifies the proposal, or the task of Cruise Control.
+	// SessionID identifies the rebalance proposal, or the Cruise Control task.
 	// +optional
 	SessionID string `json:"sessionId,omitempty"`
 	// Progress of the rebalance.
@@ -137,32 +134,32 @@ type KafkaRebalanceStatus struct {
 	OptimizationResult *apiextensionsv1.JSON `json:"optimizationResult,omitempty"`
 }
 
-// RebalanceProgress is the progress of a rebalance. Strimzi's CRD has only the name of the
-// ConfigMap; with it, the message of the condition has the rest.
+// RebalanceProgress is the progress of a rebalance. Strimzi's CRD has only the field rebalanceProgressConfigMap. If that CRD is
+// installed, the other values are in the condition's message.
 type RebalanceProgress struct {
 	// RebalanceProgressConfigMap names the ConfigMap with the progress.
 	// +optional
 	RebalanceProgressConfigMap string `json:"rebalanceProgressConfigMap,omitempty"`
-	// Moved is the share of the data that was moved, such as 42%.
+	// Moved is the percentage of the data that has been moved, such as 42%.
 	// +optional
 	Moved string `json:"moved,omitempty"`
 	// Rate at which data is being moved, such as 95 MB/s.
 	// +optional
 	Rate string `json:"rate,omitempty"`
-	// TimeLeft is how long the rest is expected to take, such as 2h10m.
+	// TimeLeft is the estimated remaining time, such as 2h10m.
 	// +optional
 	TimeLeft string `json:"timeLeft,omitempty"`
-	// WaitingFor says what keeps partitions from being moved.
+	// WaitingFor says why partitions cannot be moved at the moment.
 	// +optional
 	WaitingFor string `json:"waitingFor,omitempty"`
 }
 
-// IsTemplate reports whether the KafkaRebalance is a template, which never runs.
+// IsTemplate reports whether the KafkaRebalance is only a template for automatic rebalances. A template never runs.
 func (r *KafkaRebalance) IsTemplate() bool {
 	return r.Annotations[AnnotationRebalanceTemplate] == "true"
 }
 
-// State of the KafkaRebalance; RebalanceNew if it has no condition yet.
+// State returns the state that the conditions report, or RebalanceNew if they report none.
 func (r *KafkaRebalance) State() RebalanceState {
 	for _, c := range r.Status.Conditions {
 		switch s := RebalanceState(c.Type); s {

@@ -42,16 +42,16 @@ type KafkaTopicList struct {
 
 // KafkaTopicSpec is the specification of a topic.
 type KafkaTopicSpec struct {
-	// TopicName in Kafka. The default is metadata.name.
+	// TopicName is the name of the topic in Kafka. The default is metadata.name.
 	// +optional
 	TopicName *string `json:"topicName,omitempty"`
-	// Partitions of the topic. The default is num.partitions of the broker.
+	// Partitions is the number of partitions. The default is the broker config num.partitions.
 	// +optional
 	Partitions *int64 `json:"partitions,omitempty"`
-	// Replicas of each partition. The default is default.replication.factor of the broker.
+	// Replicas is the replication factor. The default is the broker config default.replication.factor.
 	// +optional
 	Replicas *int64 `json:"replicas,omitempty"`
-	// Config holds topic options.
+	// Config holds topic configs, such as retention.ms.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -61,45 +61,44 @@ type KafkaTopicSpec struct {
 
 // KafkaTopicStatus is the observed state of a topic.
 type KafkaTopicStatus struct {
-	// Conditions of the topic: one main condition, then warnings.
+	// Conditions of the topic. The first is its state, such as Ready. Warnings follow.
 	// +optional
 	Conditions []Condition `json:"conditions,omitempty"`
 	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// TopicName in Kafka, once this resource manages the topic.
+	// TopicName is the name of the topic in Kafka. It is set once this resource manages the topic.
 	// +optional
 	TopicName string `json:"topicName,omitempty"`
-	// TopicID in Kafka. It changes only if the topic is deleted and created again.
+	// TopicID is Kafka's ID of the topic. It changes only if the topic is deleted and created again.
 	// +optional
 	TopicID string `json:"topicId,omitempty"`
-	// Partitions of the topic in Kafka.
+	// Partitions is the number of partitions in Kafka.
 	// +optional
 	Partitions int64 `json:"partitions,omitempty"`
-	// Replicas of each partition in Kafka.
+	// Replicas is the replication factor in Kafka.
 	// +optional
 	Replicas int64 `json:"replicas,omitempty"`
-	// ReplicasChange is the progress of a change of the replication factor.
+	// ReplicasChange is the progress of a replication factor change.
 	// +optional
 	ReplicasChange *ReplicasChange `json:"replicasChange,omitempty"`
 }
 
-// ReplicasChange is the progress of a change of the replication factor.
+// ReplicasChange is the progress of a replication factor change.
 type ReplicasChange struct {
 	// TargetReplicas is the new replication factor.
 	// +optional
 	TargetReplicas int64 `json:"targetReplicas,omitempty"`
-	// State is pending or ongoing.
+	// State is pending until the change starts, and then ongoing.
 	// +optional
 	State string `json:"state,omitempty"`
-	// Message is a temporary error.
+	// Message explains an error or a delay.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// SessionID identifies the change.
+	// SessionID identifies the change once it has started.
 	// +optional
 	SessionID string `json:"sessionId,omitempty"`
 }
 
-// Config maps option names to values as the user wrote them. A null is a JSON value without
-// raw bytes.
+// Config maps the names of Kafka configs to their values, as the user wrote them. A null value has empty Raw bytes.
 type Config map[string]apiextensionsv1.JSON

@@ -1,6 +1,6 @@
 package v1
 
-// Kinds of the group.
+// Kinds of the API group kafka.strimzi.io that have Go types in this package.
 const (
 	KindKafka             = "Kafka"
 	KindKafkaNodePool     = "KafkaNodePool"
@@ -10,7 +10,7 @@ const (
 	KindKafkaMirrorMaker2 = "KafkaMirrorMaker2"
 )
 
-// Kinds of the group that Sluice only validates. It has neither Go types nor CRDs for them.
+// Kinds of the same API group that Sluice only validates. Sluice has neither Go types nor CRDs for them.
 const (
 	KindKafkaUser      = "KafkaUser"
 	KindKafkaConnector = "KafkaConnector"
@@ -29,7 +29,7 @@ const (
 	// LabelCluster names the Kafka (or Connect, MirrorMaker 2) that a resource
 	// or pod belongs to.
 	LabelCluster = "strimzi.io/cluster"
-	// LabelManagedBy names the operator that created an object: FieldManager for Sluice.
+	// LabelManagedBy names the operator that created an object. On Sluice's objects, its value is FieldManager.
 	LabelManagedBy = "app.kubernetes.io/managed-by"
 	// LabelKind is the kind of the resource that a pod belongs to.
 	LabelKind = "strimzi.io/kind"
@@ -41,13 +41,13 @@ const (
 	LabelPodName = "strimzi.io/pod-name"
 	// LabelComponentType is what runs in a pod; see the Component constants.
 	LabelComponentType = "strimzi.io/component-type"
-	// LabelBrokerRole and LabelControllerRole are "true" if a Kafka pod has the role, else
-	// "false".
+	// LabelBrokerRole and LabelControllerRole are "true" if a Kafka pod has the role, and "false" otherwise.
 	LabelBrokerRole     = "strimzi.io/broker-role"
 	LabelControllerRole = "strimzi.io/controller-role"
 )
 
-// Values of LabelComponentType for the pods that can have templated volumes.
+// Values of LabelComponentType for the pods that can have templated volumes. These are volumes whose source differs between
+// pods; see TemplatedVolume.
 const (
 	ComponentKafka        = "kafka"
 	ComponentKafkaConnect = "kafka-connect"
@@ -56,27 +56,27 @@ const (
 
 // Annotations that Strimzi defines.
 const (
-	// AnnotationManaged set to "false" on a KafkaTopic excludes its topic from all changes.
+	// AnnotationManaged set to "false" on a KafkaTopic keeps the operator from changing or deleting the topic in Kafka.
 	AnnotationManaged = "strimzi.io/managed"
-	// AnnotationPauseReconciliation set to "true", in any case, pauses a resource.
+	// AnnotationPauseReconciliation set to "true" (case-insensitive) pauses the reconciliation of a resource.
 	AnnotationPauseReconciliation = "strimzi.io/pause-reconciliation"
-	// AnnotationNextNodeIDs lists the IDs of new nodes of a pool.
+	// AnnotationNextNodeIDs on a KafkaNodePool lists the IDs to give to new nodes.
 	AnnotationNextNodeIDs = "strimzi.io/next-node-ids"
-	// AnnotationRemoveNodeIDs lists the nodes of a pool that are removed first.
+	// AnnotationRemoveNodeIDs on a KafkaNodePool lists the nodes that a scale-down removes first.
 	AnnotationRemoveNodeIDs = "strimzi.io/remove-node-ids"
 	// AnnotationSkipScaleDownCheck set to "true" on a Kafka allows a scale-down to remove brokers that still hold replicas.
 	AnnotationSkipScaleDownCheck = "strimzi.io/skip-broker-scaledown-check"
-	// AnnotationManualRollingUpdate set to "true" on a pod of a StrimziPodSet makes Strimzi
-	// restart it in its next reconciliation, when that is safe
+	// AnnotationManualRollingUpdate set to "true" on a pod of a StrimziPodSet makes Strimzi restart the pod in the next
+	// reconciliation, if a restart is safe
 	// (https://strimzi.io/docs/operators/latest/deploying#proc-manual-rolling-update-pods-str).
 	AnnotationManualRollingUpdate = "strimzi.io/manual-rolling-update"
 	// AnnotationDeletePodAndPVC set to "true" on a Kafka pod makes Strimzi delete the pod and its
 	// PVCs in its next reconciliation.
 	AnnotationDeletePodAndPVC = "strimzi.io/delete-pod-and-pvc"
-	// AnnotationRevision on a pod, and on its entry in a StrimziPodSet, is a hash of the
-	// desired pod. If they differ, the pod is restarted.
+	// AnnotationRevision is a hash of the desired pod. It is set on a pod and on the pod's entry in a StrimziPodSet. If the two
+	// hashes differ, the pod is restarted.
 	AnnotationRevision = "strimzi.io/revision"
-	// AnnotationConfigurationHash on a pod is a hash of the broker configs that need a restart.
+	// AnnotationConfigurationHash on a pod is a hash of the broker configs that can only change with a restart.
 	AnnotationConfigurationHash = "strimzi.io/configuration-hash"
 	// AnnotationKafkaVersion on a pod is the version of Kafka that runs in it.
 	AnnotationKafkaVersion = "strimzi.io/kafka-version"
@@ -88,7 +88,8 @@ const (
 	// AnnotationRebalanceAutoApproval set to "true" approves all proposals of a
 	// KafkaRebalance.
 	AnnotationRebalanceAutoApproval = "strimzi.io/rebalance-auto-approval"
-	// AnnotationRebalanceTemplate set to "true" marks a template, which never runs.
+	// AnnotationRebalanceTemplate set to "true" marks a KafkaRebalance as a template for automatic rebalances. A template never
+	// runs.
 	AnnotationRebalanceTemplate = "strimzi.io/rebalance-template"
 )
 
@@ -99,42 +100,45 @@ const (
 	RebalanceStop    = "stop"
 )
 
-// Annotations and namespace labels of Sluice's own.
+// Annotations and labels that Sluice defines. docs/reference/annotations.md says which are set by users and which by Sluice.
 const (
-	// AnnotationSluiceManaged set to "true" lets Sluice run a Kafka.
+	// AnnotationSluiceManaged set to "true" on a Kafka makes Sluice run the cluster instead of Strimzi.
 	AnnotationSluiceManaged = "sluice.dev/managed"
-	// AnnotationEncryption of a Kafka that Sluice runs is "true" or "false": whether its nodes connect to each other with TLS.
-	// By default, the nodes of new clusters use TLS if cert-manager is installed.
+	// AnnotationEncryption on a Kafka that Sluice runs says whether the nodes connect to each other with TLS: "true" or
+	// "false". By default, the nodes of new clusters use TLS if cert-manager is installed.
 	AnnotationEncryption = "sluice.dev/encryption"
 	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0
-	// ignored: the settings of listeners for external access, and metricsConfig. Once no such setting of a cluster waits for
-	// the opt-in, Sluice records that by setting the same annotation on the cluster's headless Service.
+	// ignored: the listener settings for external access, and metricsConfig, respectively. The opt-in keeps an upgrade of
+	// Sluice from opening ports or restarting brokers. Once a cluster has opted in, or does not use these settings, Sluice
+	// sets the same annotation on the cluster's headless Service, so that settings added later need no opt-in.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
-	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the status of the Kafka
-	// has listed as addresses of that listener.
+	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the Kafka's status has
+	// listed as addresses of that listener. These hosts stay in the brokers' certificates.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
-	// AnnotationPrecedence records who wins if a listener's configuration and a Service template set the same annotation or
-	// label. On an external Service, the value "template" means that the template wins. The headless Service has entries of
-	// the form <listener name>=<winner>, such as "outside=listener".
+	// AnnotationPrecedence records which value is used if a listener's configuration and a Service template set the same
+	// annotation or label. On an external Service, the value "template" means that the template's value is used. On the
+	// headless Service, the annotation has entries of the form <listener name>=template or <listener name>=listener.
 	AnnotationPrecedence = "sluice.dev/precedence"
-	// AnnotationAddressTypes of a broker's ConfigMap has the types of the addresses that Kubernetes assigned to the broker.
+	// AnnotationAddressTypes on a broker's ConfigMap lists the types of the broker's external addresses, such as
+	// "ExternalIP/IPv4".
 	AnnotationAddressTypes = "sluice.dev/address-types"
-	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
+	// AnnotationMetricsRulesHash on a pod is a hash of the rules of the pod's JMX metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
-	// LabelListenerPrefix followed by a port is a pod label that says how the listener on that port is secured.
+	// LabelListenerPrefix plus a port, as in "sluice.dev/listener-9094", is a pod label that describes the encryption and
+	// authentication of the listener on that port. External Services select pods by this label.
 	LabelListenerPrefix = "sluice.dev/listener-"
-	// AnnotationClusterIssuer of a Kafka that Sluice runs names the cert-manager issuer of the
-	// certificates that clients see: NAME, KIND/NAME or KIND.GROUP/NAME. It has the meaning of
-	// spec.clusterCa.certManager.issuerRef, which the CRDs of some versions of Strimzi remove.
+	// AnnotationClusterIssuer on a Kafka that Sluice runs names the cert-manager issuer of the certificates that brokers
+	// present to clients: NAME, KIND/NAME or KIND.GROUP/NAME. It is an alternative to spec.clusterCa.certManager.issuerRef,
+	// because the API server prunes that field with the CRDs of some Strimzi versions.
 	AnnotationClusterIssuer = "sluice.dev/cluster-issuer"
-	// AnnotationClusterIssuerCA says where the CA certificates of that issuer are: SECRET or
-	// SECRET/KEY. It has the meaning of spec.clusterCa.certManager.caCert.
+	// AnnotationClusterIssuerCA names the Secret with the CA certificates of that issuer: SECRET or SECRET/KEY. It is an
+	// alternative to spec.clusterCa.certManager.caCert.
 	AnnotationClusterIssuerCA = "sluice.dev/cluster-issuer-ca"
 	// AnnotationSluiceTopics set to "true" lets Sluice manage the topics of a Kafka.
 	AnnotationSluiceTopics = "sluice.dev/topics"
-	// AnnotationTopicsListener names the listener of a Kafka through which Sluice manages its
-	// topics. The default is the first internal one that accepts the credentials.
+	// AnnotationTopicsListener on a Kafka names the listener that Sluice connects to in order to manage topics. The default is
+	// the first internal listener that accepts Sluice's credentials.
 	AnnotationTopicsListener = "sluice.dev/topics-listener"
 	// AnnotationTopicsCredentials names a Secret, in the Kafka's namespace, with the
 	// credentials for that listener.
@@ -142,14 +146,13 @@ const (
 	// AnnotationSluiceRebalance set to "true" makes Sluice move replicas when Strimzi scales a
 	// Kafka without Cruise Control.
 	AnnotationSluiceRebalance = "sluice.dev/rebalance"
-	// AnnotationDiskLimit of a Kafka is how full its disks may get when replicas are moved,
-	// such as "90%". The default is 80%.
+	// AnnotationDiskLimit on a Kafka is how full a reassignment may make a broker's disk, such as "90%". The default is 80%.
 	AnnotationDiskLimit = "sluice.dev/disk-limit"
-	// AnnotationRelieve on a KafkaRebalance of mode full is a limit, such as "85%": only enough
-	// replicas are moved to bring the fullest disks below it.
+	// AnnotationRelieve on a KafkaRebalance of mode full is a disk usage limit, such as "85%". The rebalance then moves just
+	// enough replicas to bring the fullest disks below that limit.
 	AnnotationRelieve = "sluice.dev/relieve"
-	// AnnotationBalance on a KafkaRebalance is how even the disks of brokers have to be:
-	// the standard deviation of how full they are, as a share of the mean, such as "4%".
+	// AnnotationBalance on a KafkaRebalance is the acceptable skew of disk usage between brokers, such as "4%". The skew is the
+	// standard deviation of disk usage divided by its mean: two disks that are 48% and 52% full have a skew of 4%.
 	AnnotationBalance = "sluice.dev/balance"
 	// AnnotationClusterID on a PersistentVolumeClaim is the ID of the Kafka cluster
 	// whose data is on its disk.
@@ -157,57 +160,56 @@ const (
 	// AnnotationVolumeRemoved on a PersistentVolumeClaim is "true" if its volume was removed
 	// from its node, or will be with the next restart.
 	AnnotationVolumeRemoved = "sluice.dev/volume-removed"
-	// AnnotationMetadataLog on a PersistentVolumeClaim is "true" if it has the metadata log of
-	// its node.
+	// AnnotationMetadataLog on a PersistentVolumeClaim is "true" if the volume holds the KRaft metadata log of its node.
 	AnnotationMetadataLog = "sluice.dev/metadata-log"
-	// AnnotationStart on the pod of a node set to "true" lets a controller start without a metadata log. Set to "false", it
+	// AnnotationStart set to "true" on a Kafka pod lets a controller start without a metadata log. Set to "false", it
 	// keeps the Kafka process from starting, so that the node's files can be copied.
 	AnnotationStart = "sluice.dev/start"
-	// AnnotationCordon on a Kafka lists brokers to cordon.
+	// AnnotationCordon on a Kafka lists the IDs of brokers to cordon. A cordoned broker gets no new replicas.
 	AnnotationCordon = "sluice.dev/cordon"
-	// AnnotationPodTemplatedVolumes is template.pod.templatedVolumes as YAML or JSON, for CRDs
-	// without the field.
+	// AnnotationPodTemplatedVolumes holds the value of template.pod.templatedVolumes as YAML or JSON. Users set it if the
+	// installed CRD lacks that field.
 	AnnotationPodTemplatedVolumes = "sluice.dev/pod-templated-volumes"
-	// AnnotationTemplatedVolumesHash on a pod is a hash of the pod's templated volumes. It shows whether the webhook expanded the
-	// latest list, which decides whether Sluice restarts the pod a second time.
+	// AnnotationTemplatedVolumesHash on a pod is a hash of the templated volumes that Sluice's pod webhook added. If the hash
+	// of a restarted pod shows that the webhook used an outdated list of volumes, Sluice restarts the pod once more.
 	AnnotationTemplatedVolumesHash = "sluice.dev/templated-volumes"
 	// AnnotationRollVolumes set to "true" lets Sluice restart pods when their templated volumes change; any other value
 	// prevents it. On a KafkaNodePool it applies to the pods of that pool, and on a Kafka to all pools that do not have the
 	// annotation themselves. By default, pods are restarted only if their volumes come from AnnotationPodTemplatedVolumes.
 	AnnotationRollVolumes = "sluice.dev/roll-volumes"
-	// AnnotationVolumeRestarts on a resource with templated volumes records the pod restarts that Sluice has requested to
-	// apply these volumes, and that are still in progress or did not apply them.
+	// AnnotationVolumeRestarts on a resource with templated volumes records the pod restarts that Sluice has requested to apply
+	// these volumes. It lists the restarts that are in progress, and the restarts that failed to update a pod's volumes.
 	AnnotationVolumeRestarts = "sluice.dev/volume-restarts"
 	// AnnotationRetriedAt on a StrimziPodSet is when Sluice last asked Strimzi to create a missing pod.
 	AnnotationRetriedAt = "sluice.dev/retried-at"
-	// AnnotationUnmanagedConfig lists topic configs that Sluice does not change.
+	// AnnotationUnmanagedConfig on a KafkaTopic lists topic configs that Sluice does not change.
 	AnnotationUnmanagedConfig = "sluice.dev/unmanaged-config"
-	// AnnotationKeptConfig lists topic configs that Sluice does not reset although spec.config lacks them. Sluice writes this
-	// list itself. It is separate from AnnotationUnmanagedConfig, so that applying a user's manifest with that annotation
-	// does not overwrite it.
+	// AnnotationKeptConfig on a KafkaTopic lists topic configs that Sluice does not reset although spec.config lacks them.
+	// Sluice writes this list itself. The list is not part of AnnotationUnmanagedConfig, because applying a user's manifest
+	// that sets AnnotationUnmanagedConfig would overwrite it.
 	AnnotationKeptConfig = "sluice.dev/kept-config"
-	// AnnotationDeletionPolicy with DeletionPolicyRetain keeps the topic in Kafka when its
-	// resource is deleted. On a Kafka, DeletionPolicyProtect protects the cluster from deletion, and
-	// DeletionPolicyDelete on one of its PVCs exempts that PVC.
+	// AnnotationDeletionPolicy is one of the DeletionPolicy constants below. On a KafkaTopic, DeletionPolicyRetain keeps the
+	// topic in Kafka when the resource is deleted. On a Kafka, DeletionPolicyProtect protects the cluster and its PVCs from
+	// deletion. On one of these PVCs, DeletionPolicyDelete lifts the protection of that PVC.
 	AnnotationDeletionPolicy = "sluice.dev/deletion-policy"
-	// AnnotationOnUnreachable on a namespace is what happens to its KafkaTopics that are
-	// deleted while Kafka is unreachable: OnUnreachableWait or OnUnreachableOrphan.
+	// AnnotationOnUnreachable on a namespace decides what happens when a KafkaTopic in that namespace is deleted while Kafka is
+	// unreachable. Its value is OnUnreachableWait or OnUnreachableOrphan.
 	AnnotationOnUnreachable = "sluice.dev/on-unreachable"
-	// OnUnreachableWait keeps a deleted KafkaTopic until Kafka is reachable. OnUnreachableOrphan lets the KafkaTopic go after
-	// some time, and its topic stays in Kafka. The operator's flag --on-unreachable has the same values.
+	// OnUnreachableWait keeps a deleted KafkaTopic until Kafka is reachable. OnUnreachableOrphan removes the KafkaTopic's
+	// finalizer after some time, and leaves the topic in Kafka. The operator's flag --on-unreachable has the same values.
 	OnUnreachableWait   = "wait"
 	OnUnreachableOrphan = "orphan"
-	// The values of AnnotationDeletionPolicy. DeletionPolicyDelete is the default. With DeletionPolicyProtect,
-	// admission refuses to delete the resource, and refuses changes that delete records.
+	// The values of AnnotationDeletionPolicy. DeletionPolicyDelete is the default. With DeletionPolicyProtect, the admission
+	// webhook refuses to delete the resource, and refuses changes that delete Kafka records.
 	DeletionPolicyProtect = "protect"
 	DeletionPolicyRetain  = "retain"
 	DeletionPolicyDelete  = "delete"
-	// LabelAdmission with AdmissionDisabled on a namespace disables admission there.
+	// LabelAdmission set to AdmissionDisabled on a namespace turns off Sluice's admission checks in that namespace.
 	LabelAdmission = "sluice.dev/admission"
 	// AdmissionDisabled is the value of LabelAdmission.
 	AdmissionDisabled = "disabled"
-	// LabelFacts with the value "true" marks the ConfigMap in which the operator publishes the
-	// state of a Kafka cluster.
+	// LabelFacts set to "true" marks the ConfigMap <kafka>-sluice-facts, in which the operator publishes the observed state of
+	// a Kafka cluster.
 	LabelFacts = "sluice.dev/facts"
 )
 
@@ -217,15 +219,17 @@ const FinalizerNodePool = "sluice.dev/node-pool"
 // FinalizerRebalance keeps a KafkaRebalance until its replica moves have stopped.
 const FinalizerRebalance = "sluice.dev/rebalance"
 
-// Annotations by which Sluice notices that something was removed from a resource.
+// Annotations in which Sluice records what it last applied to a generated object. With them, Sluice notices when a user removes
+// a setting, and removes that setting from the object too.
 const (
-	// AnnotationApplied is a hash of what Sluice last applied to an object.
+	// AnnotationApplied is a hash of the object as Sluice last applied it.
 	AnnotationApplied = "sluice.dev/applied"
 	// AnnotationTemplateKeys names the labels and annotations that a PVC got from a template.
 	AnnotationTemplateKeys = "sluice.dev/template-keys"
 )
 
-// Annotations of Argo CD, which Sluice sets on objects that outlive their Kafka. Each is a list with commas.
+// Annotations of Argo CD, which Sluice sets on objects that outlive their Kafka, such as PVCs. Each value is a comma-separated
+// list.
 const (
 	// AnnotationArgoSyncOptions says whether Argo CD may prune and delete an object.
 	AnnotationArgoSyncOptions = "argocd.argoproj.io/sync-options"
@@ -241,8 +245,9 @@ const FieldManager = "sluice"
 
 // Condition types.
 const (
-	ConditionReady                = "Ready"
-	ConditionNotReady             = "NotReady"
+	ConditionReady    = "Ready"
+	ConditionNotReady = "NotReady"
+	// ConditionEvictionsWait on a Kafka says that its pods cannot be evicted safely, so node drains have to wait.
 	ConditionEvictionsWait        = "EvictionsWait"
 	ConditionWarning              = "Warning"
 	ConditionUnmanaged            = "Unmanaged"
@@ -252,15 +257,15 @@ const (
 	ConditionReconciling = "Reconciling"
 )
 
-// Reasons of the conditions of a cluster and its pools.
+// Reasons in the conditions of a Kafka and its KafkaNodePools.
 const (
 	// ReasonInvalidResourceException: a resource is invalid.
 	ReasonInvalidResourceException = "InvalidResourceException"
-	// ReasonOptInRequired: settings stay off until the Kafka has the annotation that the message names.
+	// ReasonOptInRequired: Sluice ignores some settings until the user opts in; see AnnotationExternalAccess.
 	ReasonOptInRequired = "OptInRequired"
-	// ReasonLoadBalancerClassNotChanged: load balancers have another class than their listener.
+	// ReasonLoadBalancerClassNotChanged: existing Services have a different loadBalancerClass than their listener specifies.
 	ReasonLoadBalancerClassNotChanged = "LoadBalancerClassNotChanged"
-	// ReasonScaleDownPreventionCheck: brokers to be removed are still in use.
+	// ReasonScaleDownPreventionCheck: a scale-down waits, because the brokers to be removed are still in use.
 	ReasonScaleDownPreventionCheck = "ScaleDownPreventionCheck"
 	// ReasonRollingUpdate: all pods are ready, but some changes are pending.
 	ReasonRollingUpdate = "RollingUpdate"
@@ -271,7 +276,7 @@ const (
 	ReasonStrimziEntityOperatorRuns = "StrimziEntityOperatorRuns"
 )
 
-// Reasons of a topic's conditions.
+// Reasons in the conditions of a KafkaTopic.
 const (
 	ReasonKafkaError       = "KafkaError"
 	ReasonNotSupported     = "NotSupported"
@@ -280,7 +285,7 @@ const (
 	ReasonInvalidConfig    = "InvalidConfig"
 	// ReasonConfigHeldBack: a change of a config is not applied, because it would delete records of a protected topic.
 	ReasonConfigHeldBack = "ConfigHeldBack"
-	// ReasonKafkaNotFound: the cluster label names no Kafka that exists.
+	// ReasonKafkaNotFound: the Kafka that LabelCluster names does not exist.
 	ReasonKafkaNotFound = "KafkaNotFound"
 	// ReasonUnmanagedConfig: the topic has configs that the resource lacks, and AnnotationUnmanagedConfig lists them.
 	ReasonUnmanagedConfig = "UnmanagedConfig"
@@ -288,8 +293,7 @@ const (
 	ReasonKeptConfig = "KeptConfig"
 	// ReasonReplicasChanging: the topic does not have the desired replication factor yet.
 	ReasonReplicasChanging = "ReplicasChanging"
-	// ReasonTakingOver: the resource has taken over an existing topic, and its changes are not
-	// applied yet.
+	// ReasonTakingOver: the KafkaTopic has started to manage a topic that already existed, and its spec is not applied yet.
 	ReasonTakingOver = "TakingOver"
 	// ReasonTopicRecreated: the topic of a resource was missing, and was created again without
 	// its records.

@@ -1,14 +1,15 @@
 package v1
 
-// Names by which `sluice status` reads the state of an installation.
+// Names that `sluice status` uses to read the state of a Sluice installation.
 const (
 	// LeaderLease is the Lease of the leader election, in the namespace of the operator.
 	LeaderLease = "sluice-leader"
-	// AnnotationReportsHealth is set to "true" by the chart on the Deployment of an operator that regularly stores reports on
-	// the health of its clusters. If the annotation is missing, as after a rollback to an older release, any stored reports
-	// are out of date.
+	// AnnotationReportsHealth on the operator's Deployment says that the operator regularly stores health reports for its Kafka
+	// clusters. The Helm chart sets it to "true". If the annotation is missing, as after a rollback to an older release, any
+	// stored reports are out of date.
 	AnnotationReportsHealth = "sluice.dev/reports-health"
 )
 
-// AnnotationPolicies on the operator's pods holds the Helm value "policies". The pods mount the annotation as a file.
+// AnnotationPolicies on the operator's pods holds the Helm value "policies": an administrator's own rules for KafkaTopics. The
+// pods mount the annotation as a file.
 const AnnotationPolicies = "sluice.dev/policies"

@@ -11,22 +11,22 @@ import (
 // The CRDs are generated from these types, so the API server keeps every field that the types keep.
 func TestCustomResourcesStoredByEarlierSluiceReleasesDecodeWithoutLosingFields(t *testing.T) {
 	for _, release := range []stored.Release{stored.First, stored.Second, stored.Third, stored.Fourth} {
-		wantWhole[apiv1.Kafka](t, release, "cluster.jsonl")
-		wantWhole[apiv1.KafkaNodePool](t, release, "cluster.jsonl")
-		wantWhole[apiv1.KafkaTopic](t, release, "cluster.jsonl")
+		wantNoFieldLost[apiv1.Kafka](t, release, "cluster.jsonl")
+		wantNoFieldLost[apiv1.KafkaNodePool](t, release, "cluster.jsonl")
+		wantNoFieldLost[apiv1.KafkaTopic](t, release, "cluster.jsonl")
 	}
-	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-builtin.jsonl")
-	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-cruise-control.jsonl")
+	wantNoFieldLost[apiv1.KafkaRebalance](t, stored.Second, "rebalance-builtin.jsonl")
+	wantNoFieldLost[apiv1.KafkaRebalance](t, stored.Second, "rebalance-cruise-control.jsonl")
 	for _, file := range []string{"leaders-offer.jsonl", "rebalance-leaders-only.jsonl", "rebalance-cruise-control.jsonl", "scale-down.jsonl"} {
-		wantWhole[apiv1.KafkaRebalance](t, stored.Third, file)
+		wantNoFieldLost[apiv1.KafkaRebalance](t, stored.Third, file)
 	}
-	wantWhole[apiv1.KafkaTopic](t, stored.Third, "kept-config.jsonl")
+	wantNoFieldLost[apiv1.KafkaTopic](t, stored.Third, "kept-config.jsonl")
 	for _, file := range []string{"external-tls-cluster.jsonl", "node-port-cluster.jsonl", "not-opted-in-cluster.jsonl"} {
-		wantWhole[apiv1.Kafka](t, stored.Fourth, file)
+		wantNoFieldLost[apiv1.Kafka](t, stored.Fourth, file)
 	}
 }
 
-func wantWhole[T any](t *testing.T, release stored.Release, file string) {
+func wantNoFieldLost[T any](t *testing.T, release stored.Release, file string) {
 	t.Helper()
 	lines := release.Lines(t, file, reflect.TypeFor[T]().Name())
 	for i, o := range stored.Objects[T](t, release, file) {

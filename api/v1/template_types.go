@@ -5,15 +5,15 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// MetadataTemplate has additional labels and annotations of a generated object.
+// MetadataTemplate adds labels and annotations to a generated object.
 type MetadataTemplate struct {
-	// Labels of the object. They cannot replace generated ones.
+	// Labels to add. They cannot override the operator's own labels.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Labels *apiextensionsv1.JSON `json:"labels,omitempty"`
-	// Annotations of the object. They cannot replace generated ones.
+	// Annotations to add. They cannot override the operator's own annotations.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -21,42 +21,42 @@ type MetadataTemplate struct {
 	Annotations *apiextensionsv1.JSON `json:"annotations,omitempty"`
 }
 
-// ResourceTemplate customises a generated object.
+// ResourceTemplate customizes a generated object.
 type ResourceTemplate struct {
 	// Metadata of the object.
 	// +optional
 	Metadata *MetadataTemplate `json:"metadata,omitempty"`
 }
 
-// PodTemplate is the part of template.pod that Sluice uses. Fields with a type of Kubernetes
-// are stored as raw JSON, so that one invalid object does not make a whole list unreadable.
+// PodTemplate is the part of template.pod that Sluice uses. Most fields that hold Kubernetes types are raw JSON, so that one
+// invalid resource cannot make a whole list of resources fail to decode.
 type PodTemplate struct {
 	// Metadata of the pod.
 	// +optional
 	Metadata *MetadataTemplate `json:"metadata,omitempty"`
-	// ImagePullSecrets are Kubernetes' LocalObjectReferences.
+	// ImagePullSecrets name the Secrets for pulling images, as in a pod spec.
 	// +optional
 	ImagePullSecrets []apiextensionsv1.JSON `json:"imagePullSecrets,omitempty"`
-	// SecurityContext is Kubernetes' PodSecurityContext. In pods that Sluice creates, missing
-	// fields have the values that the restricted Pod Security Standard requires.
+	// SecurityContext of the pod, as in a pod spec. In pods that Sluice creates, unset fields default to the values that the
+	// restricted Pod Security Standard requires.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	SecurityContext *apiextensionsv1.JSON `json:"securityContext,omitempty"`
-	// TerminationGracePeriodSeconds is how long a node may take to stop. The default is 30.
+	// TerminationGracePeriodSeconds is how long the pod may take to stop. The default is 30.
 	// +optional
 	TerminationGracePeriodSeconds *int64 `json:"terminationGracePeriodSeconds,omitempty"`
-	// Affinity is Kubernetes' Affinity.
+	// Affinity of the pod, as in a pod spec.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	Affinity *apiextensionsv1.JSON `json:"affinity,omitempty"`
-	// Tolerations are Kubernetes' Tolerations.
+	// Tolerations of the pod, as in a pod spec.
 	// +optional
 	Tolerations []apiextensionsv1.JSON `json:"tolerations,omitempty"`
-	// TopologySpreadConstraints are Kubernetes' TopologySpreadConstraints.
+	// TopologySpreadConstraints of the pod, as in a pod spec.
 	// +optional
 	TopologySpreadConstraints []apiextensionsv1.JSON `json:"topologySpreadConstraints,omitempty"`
 	// PriorityClassName of the pod.
@@ -65,10 +65,10 @@ type PodTemplate struct {
 	// SchedulerName of the pod.
 	// +optional
 	SchedulerName string `json:"schedulerName,omitempty"`
-	// HostAliases are Kubernetes' HostAliases.
+	// HostAliases are entries for /etc/hosts, as in a pod spec.
 	// +optional
 	HostAliases []apiextensionsv1.JSON `json:"hostAliases,omitempty"`
-	// DNSConfig is Kubernetes' PodDNSConfig.
+	// DNSConfig of the pod, as in a pod spec.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -77,26 +77,27 @@ type PodTemplate struct {
 	// DNSPolicy of the pod.
 	// +optional
 	DNSPolicy string `json:"dnsPolicy,omitempty"`
-	// EnableServiceLinks adds variables for the Services in the namespace.
+	// EnableServiceLinks adds environment variables for the Services in the namespace.
 	// +optional
 	EnableServiceLinks *bool `json:"enableServiceLinks,omitempty"`
-	// HostUsers set to false runs the pod in a user namespace.
+	// HostUsers, if false, runs the pod in its own user namespace.
 	// +optional
 	HostUsers *bool `json:"hostUsers,omitempty"`
-	// TmpDirSizeLimit is the size limit of /tmp, as a Kubernetes quantity.
+	// TmpDirSizeLimit is the size limit of /tmp, such as 100Mi.
 	// +optional
 	TmpDirSizeLimit string `json:"tmpDirSizeLimit,omitempty"`
-	// Volumes are the same in every pod.
+	// Volumes are additional volumes that are the same in every pod.
 	// +optional
 	Volumes []AdditionalVolume `json:"volumes,omitempty"`
-	// TemplatedVolumes differ between pods: {nodeId} and {nodePodName} are replaced.
+	// TemplatedVolumes are additional volumes that differ between pods. The placeholders {nodeId} and {nodePodName} stand for
+	// each pod's node ID and name.
 	// +optional
 	TemplatedVolumes []TemplatedVolume `json:"templatedVolumes,omitempty"`
 }
 
 // AdditionalVolume is a volume that is the same in every pod.
 type AdditionalVolume struct {
-	// Name of the volume, for mounts to refer to.
+	// Name of the volume, which volumeMounts refer to.
 	// +optional
 	Name string `json:"name,omitempty"`
 	// Secret to mount.
@@ -119,39 +120,39 @@ type AdditionalVolume struct {
 	Image *apiextensionsv1.JSON `json:"image,omitempty"`
 }
 
-// TemplatedVolume is a volume whose source differs between pods. It has exactly one of
-// secret, configMap and persistentVolumeClaim.
+// TemplatedVolume is a volume whose source differs between pods: the placeholders {nodeId} and {nodePodName} are replaced for
+// each pod. Set exactly one of secret, configMap and persistentVolumeClaim.
 type TemplatedVolume struct {
 	// Name of the volume, the same in every pod.
 	// +optional
 	Name string `json:"name,omitempty"`
-	// Secret to mount; its name and its items' keys and paths are expanded.
+	// Secret to mount. Its name, and the keys and paths of its items, may contain placeholders.
 	// +optional
 	Secret *corev1.SecretVolumeSource `json:"secret,omitempty"`
-	// ConfigMap to mount; its name and its items' keys and paths are expanded.
+	// ConfigMap to mount. Its name, and the keys and paths of its items, may contain placeholders.
 	// +optional
 	ConfigMap *corev1.ConfigMapVolumeSource `json:"configMap,omitempty"`
-	// PersistentVolumeClaim to mount; its claimName is expanded.
+	// PersistentVolumeClaim to mount. Its claimName may contain placeholders.
 	// +optional
 	PersistentVolumeClaim *corev1.PersistentVolumeClaimVolumeSource `json:"persistentVolumeClaim,omitempty"`
-	// EmptyDir cannot be templated. The field exists so that it can be refused.
+	// EmptyDir is not supported here. The field exists so that Sluice can reject it.
 	// +optional
 	EmptyDir *apiextensionsv1.JSON `json:"emptyDir,omitempty"`
-	// CSI cannot be templated. The field exists so that it can be refused.
+	// CSI is not supported here. The field exists so that Sluice can reject it.
 	// +optional
 	CSI *apiextensionsv1.JSON `json:"csi,omitempty"`
-	// Image cannot be templated. The field exists so that it can be refused.
+	// Image is not supported here. The field exists so that Sluice can reject it.
 	// +optional
 	Image *apiextensionsv1.JSON `json:"image,omitempty"`
 }
 
 // ContainerTemplate is the part of a container template that Sluice uses.
 type ContainerTemplate struct {
-	// Env are Kubernetes' EnvVars. They cannot replace those that Sluice sets.
+	// Env lists additional environment variables. They cannot override the variables that Sluice sets.
 	// +optional
 	Env []apiextensionsv1.JSON `json:"env,omitempty"`
-	// SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-	// fields have the values that the restricted Pod Security Standard requires.
+	// SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+	// Security Standard requires.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -162,30 +163,30 @@ type ContainerTemplate struct {
 	VolumeMounts []corev1.VolumeMount `json:"volumeMounts,omitempty"`
 }
 
-// JVMOptions of a node.
+// JVMOptions configure the JVM of a Kafka node.
 type JVMOptions struct {
-	// XX has -XX options; true enables an option, and false disables it. They replace all
-	// defaults of Kafka.
+	// XX maps the names of -XX options to their values. Use true or false to turn a flag on or off. Setting any option drops
+	// all of the default -XX options.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:Type=object
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	XX *apiextensionsv1.JSON `json:"-XX,omitempty"`
-	// Xms is the initial heap, as Java writes it.
+	// Xms is the initial heap size, such as 2g.
 	// +optional
 	Xms string `json:"-Xms,omitempty"`
-	// Xmx is the largest heap, as Java writes it.
+	// Xmx is the maximum heap size, such as 2g.
 	// +optional
 	Xmx string `json:"-Xmx,omitempty"`
-	// GCLoggingEnabled enables the log of the garbage collector.
+	// GCLoggingEnabled enables garbage collection logging.
 	// +optional
 	GCLoggingEnabled bool `json:"gcLoggingEnabled,omitempty"`
-	// JavaSystemProperties are set with -D.
+	// JavaSystemProperties are passed to the JVM as -D options.
 	// +optional
 	JavaSystemProperties []SystemProperty `json:"javaSystemProperties,omitempty"`
 }
 
-// SystemProperty of a JVM.
+// SystemProperty is a Java system property.
 type SystemProperty struct {
 	// Name of the property.
 	// +optional
@@ -195,27 +196,27 @@ type SystemProperty struct {
 	Value string `json:"value,omitempty"`
 }
 
-// OtherTemplate is the template of a component whose pods have no stable identity, and so
-// cannot have templated volumes.
+// OtherTemplate is the template of the Entity Operator, Cruise Control or the Kafka Exporter. Their pods have no stable
+// identity, so they cannot have templated volumes.
 type OtherTemplate struct {
-	// Pod template.
+	// Pod customizes the component's pod.
 	// +optional
 	Pod *OtherPodTemplate `json:"pod,omitempty"`
-	// Container is that of the Kafka Exporter.
+	// Container customizes the Kafka Exporter's container.
 	// +optional
 	Container *apiextensionsv1.JSON `json:"container,omitempty"`
-	// CruiseControlContainer is that of Cruise Control.
+	// CruiseControlContainer customizes Cruise Control's container.
 	// +optional
 	CruiseControlContainer *apiextensionsv1.JSON `json:"cruiseControlContainer,omitempty"`
-	// TopicOperatorContainer is that of the topic operator.
+	// TopicOperatorContainer customizes the Topic Operator's container.
 	// +optional
 	TopicOperatorContainer *apiextensionsv1.JSON `json:"topicOperatorContainer,omitempty"`
-	// UserOperatorContainer is that of the user operator.
+	// UserOperatorContainer customizes the User Operator's container.
 	// +optional
 	UserOperatorContainer *apiextensionsv1.JSON `json:"userOperatorContainer,omitempty"`
 }
 
-// OtherPodTemplate is a pod template that does not support templated volumes.
+// OtherPodTemplate customizes a pod that cannot have templated volumes, such as Cruise Control's pod.
 type OtherPodTemplate struct {
 	// Metadata of the pod.
 	// +optional
@@ -223,7 +224,7 @@ type OtherPodTemplate struct {
 	// Volumes are additional volumes of the pod.
 	// +optional
 	Volumes *apiextensionsv1.JSON `json:"volumes,omitempty"`
-	// TemplatedVolumes are not supported here. The field exists so that they can be refused.
+	// TemplatedVolumes are not supported here. The field exists so that Sluice can reject them.
 	// +optional
 	TemplatedVolumes *apiextensionsv1.JSON `json:"templatedVolumes,omitempty"`
 }

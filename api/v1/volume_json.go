@@ -9,56 +9,59 @@ import (
 
 // UnmarshalJSON implements json.Unmarshaler; see unmarshalVolume.
 func (v *AdditionalVolume) UnmarshalJSON(data []byte) error {
-	type plain AdditionalVolume
-	return unmarshalVolume(data, (*plain)(v))
+	type withoutUnmarshaler AdditionalVolume
+	return unmarshalVolume(data, (*withoutUnmarshaler)(v))
 }
 
 // UnmarshalJSON implements json.Unmarshaler; see unmarshalVolume.
 func (v *TemplatedVolume) UnmarshalJSON(data []byte) error {
-	type plain TemplatedVolume
-	return unmarshalVolume(data, (*plain)(v))
+	type withoutUnmarshaler TemplatedVolume
+	return unmarshalVolume(data, (*withoutUnmarshaler)(v))
 }
 
-// unmarshalVolume decodes a volume, even if one of its file modes does not fit into an int32. Sluice's and Strimzi's CRDs
-// allow any number there. If one such resource could not be decoded, listing its kind would fail, which would stop the
-// operator for all clusters. The mode is replaced by the largest int32, so it stays invalid: Kubernetes allows at most 0777
-// (validateVolumeSource in its pkg/apis/core/validation).
+// unmarshalVolume decodes a volume, even if one of its file modes (defaultMode, or the mode of an item) does not fit into an
+// int32. Sluice's and Strimzi's CRDs allow any integer there. If one such resource could not be decoded, listing its kind would
+// fail, which would stop the operator for all clusters.
+//
+// Such a mode is replaced by the largest int32, so it stays invalid: Kubernetes allows at most 0777 (validateVolumeSource in
+// its pkg/apis/core/validation).
 func unmarshalVolume(data []byte, volume any) error {
 	err := utiljson.Unmarshal(data, volume)
 	if err == nil {
 		return nil
 	}
 	var fields map[string]any
-	if utiljson.Unmarshal(data, &fields) != nil || !fitModes(fields) {
+	if utiljson.Unmarshal(data, &fields) != nil || !replaceOverflowingModes(fields) {
 		return err
 	}
-	fitting, marshalErr := json.Marshal(fields)
+	repairedJSON, marshalErr := json.Marshal(fields)
 	if marshalErr != nil {
 		return err
 	}
-	return utiljson.Unmarshal(fitting, volume)
+	return utiljson.Unmarshal(repairedJSON, volume)
 }
 
-// fitModes replaces the file modes of a volume that do not fit into an int32, and reports whether it replaced any.
-func fitModes(volume map[string]any) bool {
+// replaceOverflowingModes replaces each file mode of a volume that does not fit into an int32 with the largest int32. It
+// reports whether it replaced any mode.
+func replaceOverflowingModes(volume map[string]any) bool {
 	changed := false
 	for _, source := range []string{"secret", "configMap"} {
 		s, ok := volume[source].(map[string]any)
 		if !ok {
 			continue
 		}
-		changed = fitMode(s, "defaultMode") || changed
+		changed = replaceOverflowingMode(s, "defaultMode") || changed
 		items, _ := s["items"].([]any)
 		for _, i := range items {
 			if item, ok := i.(map[string]any); ok {
-				changed = fitMode(item, "mode") || changed
+				changed = replaceOverflowingMode(item, "mode") || changed
 			}
 		}
 	}
 	return changed
 }
 
-func fitMode(fields map[string]any, name string) bool {
+func replaceOverflowingMode(fields map[string]any, name string) bool {
 	mode, ok := fields[name].(int64)
 	if !ok || mode >= math.MinInt32 && mode <= math.MaxInt32 {
 		return false

@@ -40,7 +40,7 @@ func TestResourceListDecodesEvenIfAVolumesFileModeOverflowsInt32(t *testing.T) {
 	}
 }
 
-func TestVolumeFieldsOfTheWrongTypeAreRefused(t *testing.T) {
+func TestTemplatedVolumeWithAFieldOfTheWrongTypeFailsToDecode(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		`{"name":1}`, `{"secret":"s"}`, `{"secret":{"defaultMode":"0644"}}`, `{"secret":{"defaultMode":1.5}}`, `[]`, `{"secret":`,
