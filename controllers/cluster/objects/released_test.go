@@ -76,7 +76,8 @@ func decideReleased(t *testing.T, s *plan.State) (*plan.Plan, plan.Changes) {
 	return p, changes
 }
 
-// withTodaysLogging makes the one change of a node's ConfigMap that docs/guides/upgrade.md announces.
+// withTodaysLogging makes the one change of a node's ConfigMap that an upgrade may cause: the log now repeats the root
+// cause after each stack trace. The change restarts no node and needs no action, so the upgrade guide leaves it out.
 func withTodaysLogging(s *plan.State) {
 	const logging = "log4j2.properties"
 	today := brokerpod.ConfigMap(brokerpod.Input{Kafka: s.Kafka, Pool: s.Pools[0]}, "", "", nil).Data[logging]
