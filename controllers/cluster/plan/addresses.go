@@ -82,8 +82,10 @@ func (s *State) podHost(pod string) string {
 
 // describePendingAddresses returns a warning that says which brokers and listeners wait for an address. It adds advice for a
 // possible deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address.
+// advertisedHostTemplate ends the deadlock, because it gives the brokers a host to start with. A user who creates no DNS
+// records for these hosts removes advertisedHostTemplate again once the Services have addresses.
 func (p *Plan) describePendingAddresses(s *State) string {
-	message := words.List(p.addressWaits, words.Few)
+	message := words.List(p.addressAndCertificateWaits, words.Few)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		if l.Type == apiv1.ListenerLoadBalancer && slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.awaitsServiceWithoutEndpoints(s, l) }) {
 			message += fmt.Sprintf("; if your load balancers get an address only once they have endpoints, they and the brokers wait for each other: "+
@@ -152,13 +154,13 @@ func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) cor
 }
 
 // nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. If the operator may not read Nodes,
-// which s.RacksUnreadable reports, it returns the host IPs in the pod's status instead.
+// it returns the host IPs in the pod's status instead.
 func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	pod := s.Pods[name]
 	switch {
 	case !IsLive(pod):
 		return nil
-	case !s.RacksUnreadable:
+	case !s.RacksUnreadable: // despite its name, this field covers all of a Node: its rack label and its addresses
 		return s.NodeAddresses[pod.Spec.NodeName]
 	}
 	addresses := []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}

@@ -24,7 +24,7 @@ func uncertifiedNodePort() (*Plan, *State) {
 	}
 }
 
-func TestBrokerDoesNotWaitForACertificateIfTheCAMayNotSignItsAddress(t *testing.T) {
+func TestBrokerStartsWithoutWaitingWhenCANameConstraintsForbidItsAddress(t *testing.T) {
 	t.Parallel()
 	for forbidden, want := range map[string]string{"192.0.2.2": "OUT-9095://192.0.2.2:32000", "192.0.2.3": ""} {
 		p, s := uncertifiedNodePort()

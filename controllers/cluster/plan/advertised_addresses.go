@@ -22,9 +22,9 @@ import (
 // The address of a Kubernetes node or a load balancer can change while a broker runs, and Kafka reads its advertised listeners
 // only at its start. The broker is therefore restarted for a new address, except in these cases:
 //
-//   - The address changed under an earlier release of Sluice, and upgrading Sluice must not restart brokers. Such a broker is
-//     recognized by its ConfigMap, which lacks apiv1.AnnotationAddressTypes. The annotation is added when the pod is replaced,
-//     or once the broker reports that it advertises the right addresses.
+//   - The address changed before Sluice was upgraded, and an upgrade of Sluice must not restart brokers. Earlier releases did
+//     not write apiv1.AnnotationAddressTypes, so such a broker is recognized by a ConfigMap without that annotation. Sluice
+//     adds the annotation when the pod is replaced, or once the broker reports that it advertises the right addresses.
 //   - The new address has another type than the old address. For example, the Kubernetes node has lost its ExternalIP, and has
 //     only an InternalIP left.
 //   - The new address has not lasted for addressStableTime.
@@ -64,12 +64,18 @@ func (c addressChange) isDueFor(pod *corev1.Pod) bool {
 
 // compareAddresses compares the addresses that a running broker advertises with the addresses that it should advertise, and
 // sets n.addressChange and n.addressTypes. file is the configuration file that the broker would get with a restart.
+//
+// It uses three lists of endpoints, which differ only for node port listeners:
+//
+//   - configuredEndpoints are in the broker's configuration file, with a placeholder for the Kubernetes node's address.
+//   - endpointsAtStart have the address that the Kubernetes node had when the pod started. Sluice wrote them to the ConfigMap.
+//   - resolvedEndpoints have the address that the Kubernetes node has now.
 func (p *Plan) compareAddresses(s *State, n *Node, file brokerconfig.File, observation observed.Cluster) {
 	if !n.Broker || n.configMap == nil {
 		return
 	}
-	pod, written := s.Pods[n.Pod], s.endpointsInConfigMap(n.Pod)
-	if !IsLive(pod) || n.needsNodeAddress() && written == nil {
+	pod, endpointsAtStart := s.Pods[n.Pod], s.endpointsInConfigMap(n.Pod)
+	if !IsLive(pod) || n.needsNodeAddress() && endpointsAtStart == nil {
 		n.addressTypes = p.addressTypes(s, n) // the broker has yet to start
 		return
 	}
@@ -78,7 +84,7 @@ func (p *Plan) compareAddresses(s *State, n *Node, file brokerconfig.File, obser
 	}
 	running, desired := n.configuredEndpoints(), n.resolvedEndpoints(s)
 	if n.needsNodeAddress() {
-		running = written
+		running = endpointsAtStart
 	}
 	if hosts := p.changedLoadBalancers(n, pod, file); hosts != nil {
 		// Count the pod as up to date, so that it is restarted only under the rules at the top of this file.
@@ -187,8 +193,8 @@ func (s *State) hasLostAddressType(n *Node) bool {
 	})
 }
 
-// withAddressTypes returns the ConfigMap with the annotation that records the types of the broker's advertised addresses.
-func (n *Node) withAddressTypes(cm *corev1.ConfigMap) *corev1.ConfigMap {
+// withAddressTypesAnnotation returns the ConfigMap with an annotation that lists the types of the advertised addresses.
+func (n *Node) withAddressTypesAnnotation(cm *corev1.ConfigMap) *corev1.ConfigMap {
 	if n.addressTypes != "" {
 		cm = cm.DeepCopy()
 		metav1.SetMetaDataAnnotation(&cm.ObjectMeta, apiv1.AnnotationAddressTypes, n.addressTypes)
@@ -210,8 +216,8 @@ func (p *Plan) updateAddressChangeTimers(s *State, earlier map[string]addressCha
 			c.since = before.since
 		}
 		c.isRecent = now.Sub(c.since) < addressStableTime
-		_, missing := n.configMapWithNodeAddress(s)
-		c.isDue = !c.isRecent && missing == ""
+		_, missingAddressOrCertificate := n.configMapWithNodeAddress(s)
+		c.isDue = !c.isRecent && missingAddressOrCertificate == ""
 	}
 }
 

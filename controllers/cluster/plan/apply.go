@@ -41,13 +41,14 @@ func appendApply(changes *[]Change, desired, live client.Object) error {
 	return nil
 }
 
-// withHash returns a copy of an object with an annotation that holds a hash of its labels, annotations and spec.
+// withHash returns a copy of an object in which apiv1.AnnotationApplied holds a hash of its labels, annotations and spec.
 //
 // The hash reveals that a field was removed from the desired object. Comparing fields cannot reveal that, because the leftover
 // field in the live object looks like a field that somebody else added. When the hash differs, the object is applied again,
 // which removes the field.
 //
-// ConfigMaps and Secrets get no hash, because a change by the user can remove only entries of their data.
+// ConfigMaps and Secrets get no hash. They have no spec, and a change to the Kafka or a pool can remove nothing from these
+// objects but data entries. For a ConfigMap, firstDifferingField finds such a removal by comparing the data exactly.
 func withHash(desired client.Object) (client.Object, error) {
 	switch desired.(type) {
 	case *corev1.ConfigMap, *corev1.Secret:

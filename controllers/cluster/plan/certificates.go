@@ -19,15 +19,18 @@ import (
 // decideCertificates plans the cluster's certificates, if its Kafka nodes need any. It also delays the creation or restart of
 // pods that would serve a certificate that clients cannot verify.
 func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
-	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowest, p.encryption.target)) {
+	// Encryption between nodes is turned on and off in stages. The highest stage that is in use or planned decides.
+	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowestStage, p.encryption.targetStage)) {
 		return
 	}
+	// s.Trust is the ConfigMap with the CAs that the nodes trust, or nil.
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
 		Kafka: p.kafka, Nodes: p.nodesNeedingCertificates(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets,
 		IssuerCA: s.IssuerCA, Trust: s.Trust, Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
 		NoCertManager: s.NoCertManager,
+		// A new broker that has no pod because Sluice refuses to create its Service (it might be public) is not waited for.
 		NodesReady: !slices.ContainsFunc(p.Nodes, func(n Node) bool {
-			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.awaitsWithheldService)
+			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.isBlockedByUnsafeService)
 		}),
 		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
 		ExternalHosts: p.externalHosts(s, p.nodesNeedingCertificates(s)), ListenerCertificates: p.listenerCertificates(s),
@@ -75,6 +78,7 @@ func (p *Plan) delayNewNodes(s *State) {
 		return
 	}
 	for _, n := range newNodes {
+		// Incomplete means that the node's pod cannot be created yet.
 		n.DesiredPod, n.Incomplete, n.issuerWaitReason = nil, true, wait
 	}
 }
@@ -184,7 +188,7 @@ func (s *State) liveCertificateObject(o client.Object) client.Object {
 	case *corev1.Secret:
 		return liveObject(s.Secrets, o.GetName())
 	}
-	if s.Trust == nil {
+	if s.Trust == nil { // the only other object is the ConfigMap of trusted CAs
 		return nil
 	}
 	return s.Trust

@@ -52,7 +52,7 @@ func isClusterID(text string) bool {
 }
 
 // existingClusterID finds the ID of an existing cluster. It returns "" for a new cluster, and one of the errors above if it
-// is not safe to decide yet.
+// is not safe to decide yet. registration is Kafka's DescribeCluster response, which has the ID if a node is running.
 func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.Registration]) (string, error) {
 	leftovers := s.leftoversOfDeletedKafka()
 	if known, ok := registration.Get(); ok && len(leftovers) == 0 {
@@ -141,8 +141,8 @@ func (s *State) deletePVCsCommand() string {
 }
 
 // checkControllerDisks returns an error if a cluster that starts from existing disks might lack its KRaft metadata. Without the
-// metadata, brokers would treat the replicas on their disks as stray and stop serving them (LogManager.isStrayKraftReplica in
-// Kafka).
+// metadata, brokers would "set aside" the replicas on their disks: they would mark the directories as stray and stop serving
+// them (LogManager.isStrayKraftReplica in Kafka).
 //
 // Committed metadata is only guaranteed to be on a majority of the earlier controllers. So every existing controller disk has
 // to be used, and a majority of the controllers, such as 2 of 3, must have their old disks.
@@ -164,6 +164,7 @@ func (p *Plan) checkControllerDisks(s *State) error {
 			unused = append(unused, name)
 		}
 	}
+	// A controller's disk is unused if its pool was renamed, or has fewer replicas than in the earlier cluster.
 	if len(unused) > 0 {
 		return fmt.Errorf("%w: no node pool uses these disks of controllers: %s. Apply the pools of controllers as they were, with the same names "+
 			"and as many replicas, or delete these claims if they are not needed", ErrKeptDisks, words.List(unused, words.Few))

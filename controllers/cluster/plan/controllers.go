@@ -37,8 +37,8 @@ func (s *State) describeDeletedControllerPools() []string {
 	return faults
 }
 
-// refuseControllerChanges takes back, in the layout (the assignment of node IDs to pools), any change to a pool that would add
-// or remove controllers. Such a pool keeps its current roles and controllers.
+// refuseControllerChanges reverts any change to a pool that would add or remove controllers. Such a pool keeps its current
+// roles and controllers. The method edits only l, the planned assignment of node IDs to pools.
 func (l *layout) refuseControllerChanges(s *State) {
 	if s.Kafka.Status.ClusterID == "" || l.canDesiredControllersBeVoters(s) {
 		return
@@ -140,6 +140,7 @@ func (n *poolNodes) explainControllerRefusal() string {
 		return fmt.Sprintf("KafkaNodePool %s would add controllers, and %s: remove %s from its spec.roles, or delete the pool",
 			n.pool.Name, cannotChange, apiv1.RoleController)
 	case n.pool.DeletionTimestamp != nil:
+		// Kubernetes cannot cancel a deletion, so the only way back is to let the deletion finish and create the pool again.
 		return fmt.Sprintf("KafkaNodePool %s is being deleted and has controllers, without which the cluster is lost, so its nodes stay. "+
 			"To keep the cluster, remove the finalizer %s from the pool and apply the pool again; to remove the cluster, delete the Kafka",
 			n.pool.Name, apiv1.FinalizerNodePool)

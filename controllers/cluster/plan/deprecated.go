@@ -36,7 +36,8 @@ const (
 	ReasonControllersKept = ReasonControllersCannotChange
 )
 
-// Memory is the former name of Evidence, the state that one reconciliation of a cluster passes on to the next.
+// Memory is the former name of Evidence. Evidence is what one reconciliation of a cluster has observed and passes on to the
+// next reconciliation, such as the time since which a broker has been empty.
 //
 // Deprecated: Use Evidence.
 type Memory = Evidence

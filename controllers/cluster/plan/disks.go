@@ -90,10 +90,10 @@ func (p *Plan) describeStorageClassMismatches(s *State) string {
 	return strings.Join(messages, ". ")
 }
 
-// readdedPVCs returns the old PVCs that a node would mount again after a restart, because their volumes were removed from its
-// pool and later added back. Mounting them is unsafe. In between, the broker may have recreated their partitions on its other
-// disks, and Kafka does not start with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
-func (s *State) readdedPVCs(n *Node) []string {
+// pvcsOfVolumesAddedBack returns the old PVCs that a node would mount again after a restart, because their volumes were removed
+// from its pool and later added back. Mounting them is unsafe. In between, the broker may have recreated their partitions on its
+// other disks, and Kafka does not start with two copies of a partition (LogManager.loadLog; observed with 4.3.2).
+func (s *State) pvcsOfVolumesAddedBack(n *Node) []string {
 	var names []string
 	for _, c := range n.pvcs {
 		live := s.Claims[c.Name]
@@ -119,13 +119,13 @@ func mountedPVCNames(pod *corev1.Pod) []string {
 	return names
 }
 
-// describeReaddedPVCs returns a warning about the nodes that are not restarted because they would mount the old PVC of a volume
-// that was removed and added back.
-func (p *Plan) describeReaddedPVCs() string {
+// describeVolumesAddedBack returns a warning about the nodes that are not restarted because they would mount the old PVC of a
+// volume that was removed and added back.
+func (p *Plan) describeVolumesAddedBack() string {
 	var pvcs, pods []string
 	for _, n := range p.Nodes {
-		if len(n.readdedPVCs) > 0 {
-			pvcs, pods = append(pvcs, n.readdedPVCs...), append(pods, n.Pod)
+		if len(n.pvcsOfVolumesAddedBack) > 0 {
+			pvcs, pods = append(pvcs, n.pvcsOfVolumesAddedBack...), append(pods, n.Pod)
 		}
 	}
 	if len(pods) == 0 {
@@ -275,8 +275,8 @@ func (p *Plan) describeRemovedVolumesWithReplicas(s *State, observation observed
 }
 
 // annotateRemovedVolumes returns the patches that keep apiv1.AnnotationVolumeRemoved up to date on the mounted PVCs. The
-// annotation is "true" if the next restart removes the PVC from its pod. readdedPVCs reads it if the volume is added back
-// later.
+// annotation is "true" if the next restart removes the PVC from its pod. pvcsOfVolumesAddedBack reads it if the volume is
+// added back later.
 func (p *Plan) annotateRemovedVolumes(s *State) []Change {
 	var changes []Change
 	for _, n := range p.Nodes {

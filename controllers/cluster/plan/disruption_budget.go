@@ -14,7 +14,11 @@ import (
 
 // A cluster has one PodDisruptionBudget (PDB) for all of its pods. The PDB is "open" while it allows one eviction at a time. It
 // is "closed" while it refuses all evictions, because its minAvailable is the number of all pods. In the names of this file,
-// Budget means the PDB.
+// Budget means the PDB. Three methods return changes to it:
+//
+//   - BudgetChanges creates the PDB and keeps it up to date, without asking Kafka whether evictions are safe.
+//   - BudgetFor opens or closes the PDB, once the caller has determined which evictions are safe.
+//   - BudgetBeforePods closes the PDB, and is called before missing pods are created.
 
 // ReasonEvictionUnsafe is the reason of the condition that says why the PDB is closed.
 const ReasonEvictionUnsafe = "EvictionUnsafe"
@@ -102,8 +106,8 @@ func minAvailable(b *policyv1.PodDisruptionBudget) int {
 	return b.Spec.MinAvailable.IntValue()
 }
 
-// NodesToEvict returns the nodes to consider when deciding which evictions are safe; it does not choose nodes to evict. These
-// are the given nodes, except for new nodes that cannot get a pod. pods is the number of pods that the PDB covers.
+// NodesToEvict returns the nodes that an eviction could hit, as input for the decision which evictions are safe. These are the
+// given nodes, except for new nodes that cannot get a pod. pods is the number of pods that the PDB covers.
 func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.Node, pods int) {
 	getsNoPod := map[int32]bool{}
 	for _, n := range p.Nodes {
@@ -113,7 +117,7 @@ func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.N
 }
 
 // getsNoPod reports whether a node is new and cannot be created. If the PDB counted such a node, one pod would always be
-// missing, and no pod could ever be evicted.
+// missing, and no pod could ever be evicted. n.Incomplete means that the pod lacks an address, a certificate or another object.
 func (s *State) getsNoPod(n Node) bool {
 	return s.Pods[n.Pod] == nil && (n.Incomplete || n.DesiredPod == nil) && !s.hadPod(n.Pod)
 }

@@ -28,6 +28,8 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 			delete(nonBrokerPods, n.Pod)
 		}
 	}
+	// If a listener and a Service template set the same annotation or label, the template's value is normally used. The last
+	// argument names the listeners whose own value is used instead.
 	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.services.listenersOverridingTemplate...)
 	if err != nil {
 		return nil, err
@@ -60,7 +62,8 @@ func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Chang
 	if slices.Contains(p.services.withheld, desired.Name) {
 		return nil, nil
 	}
-	if p.services.templateWins[desired.Name] {
+	// Record on the Service that the template's annotations and labels take precedence over those of the listener.
+	if p.services.templateOverridesListener[desired.Name] {
 		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationPrecedence, precedenceTemplate)
 	}
 	existing := s.Services[desired.Name]
@@ -68,8 +71,8 @@ func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Chang
 	if err != nil || len(changes) == 0 || !isLoadBalancer(existing) || desired.Spec.Type != corev1.ServiceTypeLoadBalancer {
 		return changes, err
 	}
-	// An existing load balancer has to be applied. Copy two things from it: its class, which is immutable, and, if its broker
-	// is being removed, the annotations that may keep it private.
+	// At this point, the Service is an existing load balancer that needs an update. Copy two things from it: its class, which
+	// is immutable, and, if its broker is being removed, the annotations that may keep it private.
 	//
 	// They are copied only after the comparison above, so that they never cause an apply by themselves. Somebody else may have
 	// set them, as the AWS Load Balancer Controller does with the class of new Services.
@@ -135,7 +138,8 @@ func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 		// Record only the current addresses.
 		current := p.bootstrapAddresses(s, l)
 		for _, a := range p.bootstrap[l.Name] {
-			if len(p.addressWaits) == 0 && slices.Contains(current, a) {
+			// If nothing waits for an address or a certificate, the certificates cover all bootstrap hosts.
+			if len(p.addressAndCertificateWaits) == 0 && slices.Contains(current, a) {
 				hosts = append(hosts, a.Host)
 			}
 		}

@@ -121,7 +121,7 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 	text := fmt.Sprintf("Broker %d starts with an empty disk (%s). ", n.ID, words.List(empty, words.Few))
 	partitions, known := observation.Partitions.Get()
 	switch {
-	case !known && len(s.revisionsOf(n.Pod)) > 0:
+	case !known && len(s.controllerRevisionsOf(n.Pod)) > 0: // a node with a ControllerRevision has had a pod before
 		return text + "Partitions that had their only replica there have lost their records. Kafka does not answer, so Sluice cannot name them"
 	case !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return slices.Contains(p.Replicas, n.ID) }):
 		return ""
@@ -149,7 +149,7 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) bool {
 	switch o := created.Object.(type) {
 	case *corev1.PersistentVolumeClaim:
-		return o.Name == v.ClaimName && (created.WasMounted || s.Pods[n.Pod] == nil && len(s.revisionsOf(n.Pod)) == 0)
+		return o.Name == v.ClaimName && (created.WasMounted || s.Pods[n.Pod] == nil && len(s.controllerRevisionsOf(n.Pod)) == 0)
 	case *corev1.Pod:
 		return v.ClaimName == ""
 	}

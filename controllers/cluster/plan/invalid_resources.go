@@ -56,6 +56,8 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")
 	}
+	// The controllers of a cluster cannot change, so a deleted pool of controllers is a fault: that same pool has to come back.
+	// missingRoles is dropped in this case, because it would suggest that any pool with the controller role is enough.
 	if poolFaults := s.describeDeletedControllerPools(); len(poolFaults) > 0 {
 		return append(faults, poolFaults...), nil
 	}

@@ -15,7 +15,7 @@ import (
 // This file decides which Kafka configs go into the nodes' configuration files, and which dynamic configs have to be changed on
 // the running brokers. In exported names, "option" means a Kafka config.
 
-// acceptedFiles returns the configuration files with which the nodes start. files has the desired files, in the order of
+// startupFiles returns the configuration files with which the nodes start. files has the desired files, in the order of
 // p.Nodes. refused has the values that Kafka refused, by config name.
 //
 // A changed dynamic config is written to the files only after the running brokers have accepted it, so that no node starts with
@@ -23,7 +23,7 @@ import (
 //
 // There is one exception: if no broker answers and a node keeps crashing, the old value may be the cause. That node gets the
 // new value, unless Kafka has already refused it.
-func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation observed.Cluster, refused map[string]string) []brokerconfig.File {
+func (p *Plan) startupFiles(s *State, files []brokerconfig.File, observation observed.Cluster, refused map[string]string) []brokerconfig.File {
 	pending := sync.OnceValues(func() (map[string]bool, bool) { return brokerconfig.Pending(files, liveConfig(observation)) })
 	currentConfigs := make([]map[string]string, len(files))
 	var newNodeConfigs map[string]string // the configs of an existing node, which new nodes start from
@@ -32,7 +32,7 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 			newNodeConfigs = currentConfigs[i]
 		}
 	}
-	accepted := slices.Clone(files)
+	startup := slices.Clone(files)
 	for i, n := range p.Nodes {
 		if currentConfigs[i] == nil {
 			currentConfigs[i] = newNodeConfigs
@@ -41,7 +41,7 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 			continue // a new cluster has no earlier configs
 		}
 		// The callback reports whether a config keeps its old value.
-		accepted[i] = files[i].Accepted(currentConfigs[i], func(name string) bool {
+		startup[i] = files[i].Accepted(currentConfigs[i], func(name string) bool {
 			isPending, answered := pending()
 			if answered {
 				return isPending[name]
@@ -50,16 +50,18 @@ func (p *Plan) acceptedFiles(s *State, files []brokerconfig.File, observation ob
 			return isRefused && value == files[i].Options[name] || !isCrashLooping(s.Pods[n.Pod])
 		})
 	}
-	return accepted
+	return startup
 }
 
 // configsOf returns the configs in a node's configuration file; nil if the node has no file yet. If the operator has stopped
 // the node to apply a change, it returns the configs with which the node will start again.
 func (s *State) configsOf(pod string) map[string]string {
 	cm := s.ConfigMaps[pod]
-	if stored := s.revisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
-		if parts, err := brokerpod.ReadAccepted(stored[0]); err == nil {
-			cm = parts.ConfigMap
+	// Before the operator stops a node, it stores the node's next ConfigMap, PVCs and pod in a second ControllerRevision, which
+	// comes first in this list.
+	if stored := s.controllerRevisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
+		if next, err := brokerpod.ReadAccepted(stored[0]); err == nil {
+			cm = next.ConfigMap
 		}
 	}
 	if cm == nil {
@@ -70,10 +72,10 @@ func (s *State) configsOf(pod string) map[string]string {
 
 // pendingConfigs returns the configs whose desired values are not in the files yet. Configs that Kafka refused are left out,
 // because a warning reports them.
-func pendingConfigs(files, accepted []brokerconfig.File, refused map[string]string) []string {
+func pendingConfigs(files, startup []brokerconfig.File, refused map[string]string) []string {
 	pending := map[string]bool{}
 	for i, f := range files {
-		for name := range f.Changes(accepted[i]) {
+		for name := range f.Changes(startup[i]) {
 			if value, isRefused := refused[name]; !isRefused || value != f.Options[name] {
 				pending[name] = true
 			}
@@ -137,7 +139,8 @@ func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 	return changes
 }
 
-// DefaultChange returns the changes that the cluster-wide defaults of dynamic broker configs need.
+// DefaultChange returns the changes to Kafka's cluster-wide defaults: the dynamic broker configs that apply to all brokers,
+// as set with kafka-configs.sh --entity-default.
 func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
 	return brokerconfig.DiffDefault(p.configFiles(), liveConfig(observation)).Options
 }

@@ -20,12 +20,11 @@ import (
 // This file remembers the configuration that each Kafka node last ran with, so that a missing pod is recreated as it was.
 //
 // A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod exists.
-// Stored parts are also called "accepted". Before a node is stopped for a change, its new parts are stored in a second
-// ControllerRevision. So a node without a pod has two ControllerRevisions if it is being restarted, and only one if its pod
-// went missing for another reason.
+// Before a node is stopped for a change, its new parts are stored in a second ControllerRevision. So a node without a pod has
+// two ControllerRevisions if it is being restarted, and only one if its pod went missing for another reason.
 
-// revisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
-func (s *State) revisionsOf(pod string) []*appsv1.ControllerRevision {
+// controllerRevisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
+func (s *State) controllerRevisionsOf(pod string) []*appsv1.ControllerRevision {
 	var all []*appsv1.ControllerRevision
 	for _, r := range s.Revisions[pod] {
 		if metav1.IsControlledBy(r, s.Kafka) {
@@ -59,9 +58,9 @@ func (s *State) Adoptions() []Change {
 // unknownRevision stands in for the revision annotation of a pod if the original value cannot be recovered.
 const unknownRevision = "unknown"
 
-// RestoreRevisions repairs, in memory only, the pods whose revision annotation was removed, for example by a mutating webhook.
-// That annotation identifies a pod's configuration, and without it the pod would look outdated and be restarted again and
-// again. The annotations are copied from the stored parts.
+// RestoreRevisions restores the revision annotation of pods that have lost it, for example to a mutating webhook. It changes
+// only the pods in s, and no ControllerRevision. That annotation identifies a pod's configuration, and without it the pod would
+// look outdated and be restarted again and again. The annotations are copied from the stored parts.
 func (s *State) RestoreRevisions() {
 	for name, pod := range s.Pods {
 		if brokerpod.Revision(pod) != "" {
@@ -69,7 +68,7 @@ func (s *State) RestoreRevisions() {
 		}
 		s.Unannotated = append(s.Unannotated, name)
 		annotations := map[string]string{apiv1.AnnotationRevision: unknownRevision}
-		if revisions := s.revisionsOf(name); len(revisions) > 0 {
+		if revisions := s.controllerRevisionsOf(name); len(revisions) > 0 {
 			// Use the oldest revision, because the latest may describe the pod that is going to replace this pod.
 			if parts, err := brokerpod.ReadAccepted(revisions[len(revisions)-1]); err == nil {
 				maps.Copy(annotations, parts.Pod.Annotations)
@@ -82,16 +81,16 @@ func (s *State) RestoreRevisions() {
 	slices.Sort(s.Unannotated)
 }
 
-// acceptedParts returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
-func (s *State) acceptedParts(name string) brokerpod.Parts {
-	return s.lastParts(name).OwnedBy(s.Kafka)
+// lastObjectsWithOwner returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
+func (s *State) lastObjectsWithOwner(name string) brokerpod.Parts {
+	return s.lastObjectsOf(name).OwnedBy(s.Kafka)
 }
 
-// lastParts returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. The owner of the
+// lastObjectsOf returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. The owner of the
 // parts may still be an earlier Kafka of the same name. Older versions of the operator stored no parts, so the parts of their
 // pods are derived from the pod itself.
-func (s *State) lastParts(name string) brokerpod.Parts {
-	pod, revisions := s.Pods[name], s.revisionsOf(name)
+func (s *State) lastObjectsOf(name string) brokerpod.Parts {
+	pod, revisions := s.Pods[name], s.controllerRevisionsOf(name)
 	if pod != nil && s.ownsPod(pod) {
 		i := slices.IndexFunc(revisions, func(r *appsv1.ControllerRevision) bool { return r.Name == brokerpod.AcceptedName(pod) })
 		if i < 0 {
@@ -149,17 +148,18 @@ func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 		return nil
 	}
 	var all []brokerpod.Parts
-	if pod == nil || IsLive(pod) || len(s.revisionsOf(n.Pod)) == 0 {
+	if pod == nil || IsLive(pod) || len(s.controllerRevisionsOf(n.Pod)) == 0 {
 		all = append(all, n.parts)
 	}
+	// n.Incomplete means that the next pod still lacks an address, a certificate or another object that it needs.
 	if pod != nil && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && n.Next.Pod != nil && !n.Incomplete && !n.lacksCertificate {
 		all = append(all, n.Next)
 	}
 	return all
 }
 
-// revisionChanges returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
-func (n *Node) revisionChanges(s *State) ([]Change, error) {
+// controllerRevisionChanges returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
+func (n *Node) controllerRevisionChanges(s *State) ([]Change, error) {
 	all := n.partsToStore(s)
 	if len(all) == 0 {
 		return nil, nil
@@ -181,7 +181,7 @@ func (n *Node) revisionChanges(s *State) ([]Change, error) {
 	if pod := s.Pods[n.Pod]; pod != nil && !IsLive(pod) {
 		return changes, nil
 	}
-	for _, r := range s.revisionsOf(n.Pod) {
+	for _, r := range s.controllerRevisionsOf(n.Pod) {
 		if !names[r.Name] {
 			changes = append(changes, Change{Verb: Remove, Object: r, Reason: "the node's pod was replaced"})
 		}
@@ -193,15 +193,15 @@ func (n *Node) revisionChanges(s *State) ([]Change, error) {
 // ControllerRevisions that the caller has already planned for the node, so that each gets its own revision number.
 func (s *State) Store(parts brokerpod.Parts, pending int64, reason string) (Change, error) {
 	number := 1 + pending
-	if stored := s.revisionsOf(parts.Pod.Name); len(stored) > 0 {
+	if stored := s.controllerRevisionsOf(parts.Pod.Name); len(stored) > 0 {
 		number += stored[0].Revision
 	}
 	r, err := brokerpod.StoreAccepted(s.Kafka, parts, number)
 	return Change{Verb: Create, Object: r, Reason: reason}, err
 }
 
-// PausedPlan returns the plan for a paused cluster. It keeps the nodes in the pools' statuses running with their last
-// accepted configuration.
+// PausedPlan returns the plan for a paused cluster. It keeps the nodes in the pools' statuses running with the
+// configuration that they last ran with.
 func PausedPlan(s *State) *Plan {
 	p := &Plan{Problems: []string{"paused"}}
 	for _, pool := range s.Pools {
@@ -210,7 +210,7 @@ func PausedPlan(s *State) *Plan {
 				ID: id, Pool: pool.Name, Pod: nodepool.PodName(s.Kafka.Name, pool.Name, id), Broker: s.wasBroker(pool), Controller: s.wasController(pool),
 			}}
 			n.input = brokerpod.Input{Kafka: s.Kafka, Pool: pool, Node: n.Node, ClusterID: s.Kafka.Status.ClusterID}
-			n.useParts(s, s.acceptedParts(n.Pod))
+			n.useParts(s, s.lastObjectsWithOwner(n.Pod))
 			p.Nodes = append(p.Nodes, n)
 		}
 	}
@@ -240,6 +240,7 @@ func (p *Plan) PausedMessage(s *State, reconcileErr error) string {
 		message += "; these pods are not ready: " + strings.Join(unready, ", ")
 	}
 	if len(lost) > 0 {
+		// "Until then" means until the pause ends.
 		message += "; these pods stay down until then because their last configuration is not known: " + strings.Join(lost, ", ")
 	}
 	if unreadable := s.describeUnreadableRevisions(); unreadable != "" {

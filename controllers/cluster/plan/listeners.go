@@ -25,14 +25,16 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		}
 	}
 	for _, n := range p.Nodes {
-		if n.awaitsWithheldService {
-			continue // waiting does not help, and another warning tells the user what to do
+		if n.isBlockedByUnsafeService {
+			// Sluice refuses to create this broker's Service, which might be public by mistake. Waiting does not help, and
+			// another warning tells the user what to do.
+			continue
 		}
 		var missing string
 		if pod := s.Pods[n.Pod]; pod != nil && pod.Spec.NodeName != "" { // an unscheduled pod waits for the scheduler, not for an address
 			_, missing = n.configMapWithNodeAddress(s)
 		}
-		p.recordAddressWait(fmt.Sprint("broker ", n.ID), cmp.Or(n.missingAddress, missing))
+		p.recordAddressWait(fmt.Sprint("broker ", n.ID), cmp.Or(n.podWaitsFor, missing))
 	}
 	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTimeout, now)
 	p.bootstrap = map[string][]apiv1.ListenerAddress{}
@@ -64,7 +66,7 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 // empty.
 func (p *Plan) recordAddressWait(who, missing string) {
 	if missing != "" {
-		p.addressWaits = append(p.addressWaits, who+" waits for "+missing)
+		p.addressAndCertificateWaits = append(p.addressAndCertificateWaits, who+" waits for "+missing)
 	}
 }
 
@@ -90,7 +92,7 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 }
 
 // clientFacingHosts returns the hosts through which clients may reach a broker on a listener. They include the bootstrap hosts,
-// which lead to any broker.
+// which lead to any broker, and earlier bootstrap hosts that clients may have copied from the Kafka's status.
 func (p *Plan) clientFacingHosts(s *State, l apiv1.KafkaListener, pod string) []string {
 	hosts := slices.Concat(brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames, s.publishedHosts(l))
 	for _, a := range p.bootstrap[l.Name] {
@@ -150,7 +152,7 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 func (p *Plan) awaitBootstrapCertificates() {
 	for _, n := range p.Nodes {
 		if covers, known := p.Certificates.CoversExternalHosts[n.ID]; known && !covers &&
-			!n.awaitsWithheldService && len(p.addressWaits) == 0 {
+			!n.isBlockedByUnsafeService && len(p.addressAndCertificateWaits) == 0 {
 			p.recordAddressWait(fmt.Sprint("broker ", n.ID), "a certificate with the bootstrap addresses")
 		}
 	}

@@ -59,6 +59,7 @@ func (p *Plan) describeUnmovedMetadataLogs() string {
 		desired := slices.IndexFunc(volumes, func(v brokerconfig.Volume) bool { return v.Shared })
 		actual := slices.IndexFunc(volumes, func(v brokerconfig.Volume) bool { return v.Metadata })
 		if desired >= 0 && !volumes[actual].Shared {
+			// The log has not been moved. If it were moved, Kafka would not start.
 			messages = append(messages, fmt.Sprintf("KafkaNodePool %s: the metadata log of node %d stays on volume %d because Kafka does not start after it is moved: "+
 				"remove kraftMetadata from volume %d", n.Pool, n.ID, volumes[actual].ID, volumes[desired].ID))
 		}
@@ -95,6 +96,7 @@ func (p *Plan) describeEphemeralMetadata(s *State) string {
 			continue
 		}
 		names = append(names, n.Pod)
+		// n.Pod is the name of the node's pod, and n.Next.Pod is the pod that a restart would replace it with.
 		if pod := s.Pods[n.Pod]; n.Next.Pod != nil && IsLive(pod) && brokerpod.Revision(pod) != brokerpod.Revision(n.Next.Pod) {
 			outdated = append(outdated, n.Pod)
 		}
@@ -127,6 +129,9 @@ func (p *Plan) areControllersReady(s *State) bool {
 // newPod returns the pod to create for a node. In a new cluster, a controller's pod is permitted to format its empty disk. In
 // an existing cluster, a controller without a metadata log waits until that permission is given separately, so that lost disks
 // do not result in an empty cluster.
+//
+// The result is based on n.DesiredPod. That is n.Next.Pod for a node that is new or being restarted, and otherwise the pod that
+// the node last ran with.
 func (n *Node) newPod(s *State) *corev1.Pod {
 	if !n.Controller || !s.isNewCluster() {
 		return n.DesiredPod
@@ -134,15 +139,16 @@ func (n *Node) newPod(s *State) *corev1.Pod {
 	return PermitFormatting(n.DesiredPod)
 }
 
-// PermitFormatting returns a copy of a controller's pod with the annotation that permits it to format an empty disk.
+// PermitFormatting returns a copy of a controller's pod with apiv1.AnnotationStart set to "true". That lets the controller
+// start without a metadata log, which means that it formats its empty disk.
 func PermitFormatting(pod *corev1.Pod) *corev1.Pod {
 	pod = pod.DeepCopy()
 	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, apiv1.AnnotationStart, "true")
 	return pod
 }
 
-// ControllerPods returns two groups of controller pods. waiting has the pods that wait for permission to format their disks.
-// done has the ready pods that still have the permission, although they are finished with it.
+// ControllerPods returns only those controller pods whose permission to format a disk may have to change. waiting has the pods
+// that wait for the permission. done has the ready pods that still have the permission, although they are finished with it.
 func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 	for _, n := range p.Nodes {
 		pod := s.Pods[n.Pod]
@@ -186,7 +192,8 @@ func (p *Plan) FormattingInput(s *State, observation observed.Cluster) emptydisk
 	return in
 }
 
-// MetadataMissing says why controllers wait instead of formatting their disks, and what to do.
+// MetadataMissing returns the message of the MetadataMissing warning: why controllers wait instead of formatting their disks,
+// and what to do.
 func MetadataMissing(waiting []*corev1.Pod, why string) string {
 	var names []string
 	for _, pod := range waiting {

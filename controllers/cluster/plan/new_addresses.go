@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// WithSettling marks the Kafka nodes whose pods got their IP address less than settleTime ago, by setting their field Settling.
-// Clients may still have the previous address of such a pod in their DNS cache, so a rolling restart does not stop the next pod
-// yet.
+// WithSettling marks the Kafka nodes whose pods got their IP address less than settleTime ago, and returns the same slice.
+// Such a pod is "settling": clients may still have its previous address in their DNS cache, so a rolling restart does not stop
+// the next pod yet.
 func (s *State) WithSettling(nodes []rolling.Node, now time.Time, settleTime time.Duration) []rolling.Node {
 	for i, n := range nodes {
 		if pod := s.Pods[n.Pod]; pod != nil {

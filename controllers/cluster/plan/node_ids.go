@@ -65,7 +65,7 @@ func (s *State) currentIDs() map[string][]int32 {
 		reserve(p.Name, current[p.Name])
 	}
 	for _, p := range s.Pools {
-		reserve(p.Name, s.idsInUse(p))
+		reserve(p.Name, s.idsWithObjects(p))
 	}
 	for _, c := range slices.SortedFunc(maps.Values(s.Claims), newestFirst) {
 		p := s.Pool(c.Labels[apiv1.LabelPoolName])
@@ -138,7 +138,7 @@ func (s *State) takenIDs(registered observed.Registration) []int32 {
 		taken = append(taken, b.ID)
 	}
 	for _, pool := range s.Pools {
-		taken = append(taken, s.idsInUse(pool)...)
+		taken = append(taken, s.idsWithObjects(pool)...)
 	}
 	// A deleted pool may be applied again to use its retained PVCs.
 	for _, c := range s.Claims {
@@ -177,8 +177,8 @@ func (l layout) desiredBrokers() (desired, added []int32) {
 	return desired, added
 }
 
-// PoolsToKeep returns the pools to which the finalizer has yet to be added. The finalizer keeps a deleted pool until its
-// brokers are empty.
+// PoolsToKeep returns the pools that still need the finalizer. It is named for what the finalizer does: it keeps a deleted pool
+// until its brokers are empty.
 func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
@@ -194,7 +194,7 @@ func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, n := range p.layout.pools {
 		pool := s.Pool(n.pool.Name)
-		if pool.DeletionTimestamp != nil && len(n.Current) == 0 && len(s.idsInUse(pool)) == 0 && controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
+		if pool.DeletionTimestamp != nil && len(n.Current) == 0 && len(s.idsWithObjects(pool)) == 0 && controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
 			pools = append(pools, pool)
 		}
 	}
@@ -206,7 +206,7 @@ func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
 func (p *Plan) UncommittedPools(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
-		c, status := p.commitments[pool.Name], pool.Status
+		c, status := p.desiredPoolStatuses[pool.Name], pool.Status
 		if slices.Equal(status.NodeIDs, c.nodeIDs) && slices.Equal(status.Roles, c.roles) && status.ClusterID == s.Kafka.Status.ClusterID {
 			continue
 		}
@@ -225,7 +225,7 @@ func (p *Plan) SkipPool(s *State, pool *apiv1.KafkaNodePool, changes *Changes) b
 	if slices.ContainsFunc(p.Removed, func(n nodepool.Node) bool { return isInPool(n) && n.Controller }) {
 		return false
 	}
-	sameRoles := slices.Equal(pool.Status.Roles, p.commitments[pool.Name].roles) && pool.Status.ClusterID == s.Kafka.Status.ClusterID
+	sameRoles := slices.Equal(pool.Status.Roles, p.desiredPoolStatuses[pool.Name].roles) && pool.Status.ClusterID == s.Kafka.Status.ClusterID
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
 		if !isInPool(n.Node) || sameRoles && slices.Contains(pool.Status.NodeIDs, int64(n.ID)) {
@@ -234,21 +234,21 @@ func (p *Plan) SkipPool(s *State, pool *apiv1.KafkaNodePool, changes *Changes) b
 		if n.Controller {
 			return false
 		}
-		n.Incomplete = true
+		n.Incomplete = true // no pod is created or restarted for this node in this reconciliation
 		delete(changes.Nodes, i)
 	}
 	p.Removed = slices.DeleteFunc(p.Removed, isInPool)
 	return true
 }
 
-// commitment is the part of a pool's status that commits its nodes and their roles.
-type commitment struct {
+// desiredPoolStatus is the part of a pool's status that commits its nodes and their roles.
+type desiredPoolStatus struct {
 	nodeIDs []int64
 	roles   []string
 }
 
-func commitmentOf(n poolNodes, ids []int32, broker bool) commitment {
-	var c commitment
+func desiredStatusOf(n poolNodes, ids []int32, broker bool) desiredPoolStatus {
+	var c desiredPoolStatus
 	for _, id := range ids {
 		c.nodeIDs = append(c.nodeIDs, int64(id))
 	}
@@ -270,7 +270,8 @@ func (p *Plan) describePoolsAwaitingIDs(observation observed.Cluster) string {
 		strings.Join(p.layout.poolsAwaitingIDs, ", "), observation.Registration.Err())
 }
 
-// describeIgnoredPools names the pools whose nodes belong to another Kafka cluster; empty if there are none.
+// describeIgnoredPools names s.OtherPools, the pools that have this cluster's label but the cluster ID of another Kafka in their
+// status. The result is empty if there are none.
 func (s *State) describeIgnoredPools() string {
 	if len(s.OtherPools) == 0 {
 		return ""

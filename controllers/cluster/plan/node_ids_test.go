@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestNodeIDOnRetainedPVCsOfSeveralPoolsGoesToThePoolWithTheNewestPVC(t *testing.T) {
+func TestNewestPVCWinsWhenPoolsHaveTheSameNodeID(t *testing.T) {
 	s := &State{
 		Kafka:  &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c"}},
 		Claims: map[string]*corev1.PersistentVolumeClaim{},

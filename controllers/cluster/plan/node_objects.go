@@ -17,7 +17,7 @@ import (
 // This file renders the "parts" of each Kafka node: its ConfigMap, PVCs and pod. A node has two sets of parts:
 //
 //   - Its next parts are rendered from the current Kafka and pool resources.
-//   - Its stored parts, also called accepted parts, are the parts that it last ran with. They are kept in a ControllerRevision.
+//   - Its stored parts are the parts that it last ran with. They are kept in a ControllerRevision.
 //
 // A node gets its next parts only when the operator restarts it. Until then it keeps its stored parts, even if its pod goes
 // missing and is recreated. A change that keeps pods from starting therefore affects only one node.
@@ -34,48 +34,53 @@ func (p *Plan) renderNodes(s *State, observation observed.Cluster, refusedConfig
 	files, kafkas := make([]brokerconfig.File, len(p.Nodes)), make([]*apiv1.Kafka, len(p.Nodes))
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
+		// Each node is rendered from its own Kafka: p.kafka, or a copy without the listeners on which the node can get no address.
 		kafkas[i] = p.decideAddresses(s, n)
 		n.config = brokerconfig.Render(brokerconfig.Input{
 			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Controllers: controllers,
 			Version: p.versions.desired, Cordoned: p.Cordoned[n.ID], EmptiedDirs: emptied[n.ID], ListenerNames: listeners,
 			Encryption: p.encryption.stage, Advertised: n.advertisedAddresses,
 		})
-		n.missingAddress = cmp.Or(n.missingAddress, s.describeMissingCertificate(n.Pod, brokerconfig.Endpoints(n.config.Options)))
+		n.podWaitsFor = cmp.Or(n.podWaitsFor, s.describeMissingCertificate(n.Pod, brokerconfig.Endpoints(n.config.Options)))
 		files[i] = n.config
 	}
-	accepted := p.acceptedFiles(s, files, observation, refusedConfigs)
-	p.pendingConfigs = pendingConfigs(files, accepted, refusedConfigs)
+	// In the files that nodes start with, a changed dynamic config keeps its old value until the running brokers have the new value.
+	startupFiles := p.startupFiles(s, files, observation, refusedConfigs)
+	p.pendingConfigs = pendingConfigs(files, startupFiles, refusedConfigs)
 	rulesOf := p.metricsRules(s, opts.ExporterImage)
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
+		// opts.AssignsUsers means that the platform, such as OpenShift, chooses the Unix user IDs of pods.
 		n.input = brokerpod.Input{
 			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Version: p.versions.desired,
-			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: accepted[i].Hash(),
+			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: startupFiles[i].Hash(),
 			AssignsUsers: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
 			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(n.config.Options[brokerconfig.AdvertisedListeners]),
 			MetricsRules:     rulesOf(n.Pod), ExporterImage: opts.ExporterImage,
 		}
-		p.chooseParts(s, n, accepted[i], observation)
-		p.compareAddresses(s, n, accepted[i], observation)
+		p.chooseParts(s, n, startupFiles[i], observation)
+		p.compareAddresses(s, n, startupFiles[i], observation)
 	}
 }
 
 // chooseParts renders a node's next parts, and decides whether the node gets them now.
 func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observation observed.Cluster) {
 	if pod := s.Pods[n.Pod]; pod != nil {
+		// A scheduled pod waits only this long for a certificate with the address of its Kubernetes node.
 		n.mayAwaitCertificate = observation.At.Sub(scheduledAt(pod)) < certificateTimeout
 	}
-	n.Incomplete = n.missingAddress != ""
+	// Incomplete means that the next pod cannot be created yet, in this case because it lacks an address or a certificate.
+	n.Incomplete = n.podWaitsFor != ""
 	if n.pvcs, n.Err = brokerpod.Claims(n.input); n.Err == nil {
 		n.Next.Pod, n.Err = brokerpod.Pod(n.input)
 	}
 	if n.Err == nil {
 		n.desiredRevision = brokerpod.Revision(n.Next.Pod)
 	}
-	n.readdedPVCs = s.readdedPVCs(n)
+	n.pvcsOfVolumesAddedBack = s.pvcsOfVolumesAddedBack(n)
 	if len(p.Problems) > 0 || n.Err != nil || n.Incomplete || s.changeEndangersDisks(n, observation) {
 		n.Next.Pod = nil
-		n.useParts(s, s.acceptedParts(n.Pod))
+		n.useParts(s, s.lastObjectsWithOwner(n.Pod))
 		return
 	}
 	n.Next.Claims = n.pvcs
@@ -83,7 +88,7 @@ func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observatio
 	n.lacksCertificate = s.lacksCertificate(n, observation.At)
 	if s.shouldUseNextParts(n) {
 		n.useNextParts()
-	} else if parts := s.acceptedParts(n.Pod); parts.Pod != nil {
+	} else if parts := s.lastObjectsWithOwner(n.Pod); parts.Pod != nil {
 		n.useParts(s, parts)
 	} else {
 		n.useNextParts()
@@ -92,7 +97,7 @@ func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observatio
 
 // changeEndangersDisks reports whether a node must not change because that would harm the data on its disks.
 func (s *State) changeEndangersDisks(n *Node, observation observed.Cluster) bool {
-	return len(s.terminatingPVCs(s.Pods[n.Pod])) > 0 || len(s.removedVolumesWithReplicas(n, observation)) > 0 || len(n.readdedPVCs) > 0
+	return len(s.terminatingPVCs(s.Pods[n.Pod])) > 0 || len(s.removedVolumesWithReplicas(n, observation)) > 0 || len(n.pvcsOfVolumesAddedBack) > 0
 }
 
 // shouldUseNextParts reports whether a node gets its next parts now, rather than keeping its stored parts. That is the case
@@ -108,7 +113,7 @@ func (s *State) shouldUseNextParts(n *Node) bool {
 	if pod := s.Pods[n.Pod]; IsLive(pod) {
 		return brokerpod.Revision(pod) == brokerpod.Revision(n.Next.Pod)
 	}
-	stored, next := s.revisionsOf(n.Pod), brokerpod.AcceptedName(n.Next.Pod)
+	stored, next := s.controllerRevisionsOf(n.Pod), brokerpod.AcceptedName(n.Next.Pod)
 	// The last condition is for an unreadable ControllerRevision that occupies the name for the next parts. A restart cannot
 	// store the next parts then, so without this condition the node would come back with its old parts and be restarted
 	// forever.
@@ -141,7 +146,7 @@ func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 // The copies with stored parts come first, and then the copy with the next parts.
 func (n *Node) fallbacks(s *State) []Node {
 	var all []Node
-	for _, r := range s.revisionsOf(n.Pod) {
+	for _, r := range s.controllerRevisionsOf(n.Pod) {
 		parts, err := brokerpod.ReadAccepted(r)
 		if err != nil || parts.Pod.Name != n.Pod || n.Next.Pod != nil && r.Name == brokerpod.AcceptedName(n.Next.Pod) {
 			continue

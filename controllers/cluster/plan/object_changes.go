@@ -48,8 +48,8 @@ type Changes struct {
 	External []Change
 	// Certificates has the changes to issuers, certificates and trusted CAs.
 	Certificates []Change
-	// Kept has the patches for PVCs that outlive their removed nodes or volumes. They protect these PVCs from deletion, and
-	// record which volumes were removed.
+	// Kept has the patches for the PVCs that are kept after their nodes or volumes are removed. The patches protect these PVCs
+	// from deletion, and record which volumes were removed.
 	Kept []Change
 	// Nodes has the changes to each node's objects, in the order in which they must be made. The key is the index in
 	// Plan.Nodes.
@@ -95,7 +95,10 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	if err != nil {
 		return err
 	}
-	// services[0] is the headless Service. Its annotations record decisions that later reconciliations must still know.
+	// services[0] is the headless Service. Its annotations store two things for later reconciliations:
+	//
+	//   - Whether the cluster has opted in to settings that an earlier release ignored: external listeners and broker metrics.
+	//   - Whether the listener or the Service template takes precedence where both set the same annotation or label.
 	for _, annotation := range p.optInAnnotations {
 		metav1.SetMetaDataAnnotation(&services[0].ObjectMeta, annotation, "true")
 	}
@@ -151,7 +154,8 @@ func (n *Node) changes(s *State) ([]Change, error) {
 	}
 	changes := n.pvcChanges(s)
 	if cm, _ := n.configMapWithNodeAddress(s); cm != nil {
-		if err := appendApply(&changes, n.withAddressTypes(cm), liveObject(s.ConfigMaps, cm.Name)); err != nil {
+		// The annotation records which types of addresses the broker advertises, such as ExternalIP/IPv4.
+		if err := appendApply(&changes, n.withAddressTypesAnnotation(cm), liveObject(s.ConfigMaps, cm.Name)); err != nil {
 			return nil, err
 		}
 	}
@@ -161,7 +165,8 @@ func (n *Node) changes(s *State) ([]Change, error) {
 	case IsLive(pod) && hasEnded(pod):
 		changes = append(changes, Change{Verb: Remove, Object: pod, Reason: "it has ended: " + pod.Status.Reason})
 	}
-	stored, err := n.revisionChanges(s)
+	// A ControllerRevision keeps a copy of the node's ConfigMap, PVCs and pod, so that a missing pod can be recreated as it was.
+	stored, err := n.controllerRevisionChanges(s)
 	return append(changes, stored...), err
 }
 
@@ -170,7 +175,7 @@ func (n *Node) pvcChanges(s *State) []Change {
 	for _, desired := range n.pvcs {
 		pvc := s.Claims[desired.Name]
 		if pvc == nil {
-			mounted := slices.ContainsFunc(s.lastParts(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
+			mounted := slices.ContainsFunc(s.lastObjectsOf(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
 			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim", WasMounted: mounted})
 		} else if resized, why := brokerpod.ClaimChange(pvc, desired); resized != nil {
 			changes = append(changes, Change{Verb: Patch, Object: resized, Live: pvc, Reason: strings.Join(why, ", ")})

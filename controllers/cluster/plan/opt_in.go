@@ -63,8 +63,9 @@ var optIns = []optIn{
 
 // decideOptIns sets p.kafka, from which all objects are rendered, to the Kafka without the settings that still need an opt-in.
 //
-// The annotations of all other groups go into p.optInAnnotations, which is recorded on the headless Service. A group that the
-// Kafka does not use at all counts as opted in, so that a user who adds its settings later does not have to annotate the Kafka.
+// For each entry of optIns that is opted in, it adds the entry's annotation to p.optInAnnotations, which is recorded on the
+// headless Service. An entry whose settings the Kafka does not use at all counts as opted in, so that a user who adds these
+// settings later does not have to annotate the Kafka.
 func (p *Plan) decideOptIns(s *State) {
 	p.kafka = s.Kafka
 	for _, o := range optIns {

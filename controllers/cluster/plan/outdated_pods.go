@@ -38,8 +38,9 @@ func (p *Plan) NeedsRestart(s *State) bool {
 }
 
 // revisionAfterRestart returns the revision that a node's pod will have after its next restart. Normally that is the revision
-// of the next pod. It is the current revision, which means that no restart is due, if the next pod cannot be created yet, or if
-// a restart would lose the cluster's metadata.
+// of the next pod. It is the current revision, which means that no restart is due, if a restart would lose the cluster's
+// metadata, or if the next pod cannot be created yet. For example, n.Incomplete means that the next pod lacks an address, a
+// certificate or another object that it needs.
 func (n Node) revisionAfterRestart(pod *corev1.Pod) string {
 	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.restartLosesMetadata ||
 		n.desiredRevision == brokerpod.Revision(pod)) {
@@ -68,20 +69,20 @@ func (s *State) isRestartRequested(n Node) bool {
 // restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the configuration with
 // which the pod was created is unknown, because older versions of the operator did not store it.
 func (s *State) restartReason(n Node) string {
-	pod, lastParts := s.Pods[n.Pod], s.lastParts(n.Pod)
+	pod, previous := s.Pods[n.Pod], s.lastObjectsOf(n.Pod) // previous has the pod and the ConfigMap that the node started with
 	switch {
 	case n.addressChange.isDueFor(pod):
 		return "it " + n.addressChange.difference
 	case brokerpod.Revision(pod) == n.revisionAfterRestart(pod):
 		return fmt.Sprintf("pod %s has the annotation %s", n.Pod, apiv1.AnnotationManualRollingUpdate)
-	case lastParts.Pod == nil || n.Next.Pod == nil:
+	case previous.Pod == nil || n.Next.Pod == nil:
 		return ""
 	}
 	configChange := ""
-	if lastParts.ConfigMap != nil {
-		configChange = n.config.Change(lastParts.ConfigMap.Data[brokerpod.KeyServerConfig])
+	if previous.ConfigMap != nil {
+		configChange = n.config.Change(previous.ConfigMap.Data[brokerpod.KeyServerConfig])
 	}
-	return truncate(cmp.Or(brokerpod.Change(lastParts.Pod, n.Next.Pod, configChange),
+	return truncate(cmp.Or(brokerpod.Change(previous.Pod, n.Next.Pod, configChange),
 		"its pod template changed, or this version of Sluice renders it differently"))
 }
 
@@ -109,9 +110,11 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 		if pod != nil {
 			entry.Broker, entry.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
 			entry.Revision, entry.Starting, entry.Failed = brokerpod.Revision(pod), isStarting(pod, now), isCrashLooping(pod)
+			// CordonedMachines has the cordoned Kubernetes nodes.
 			entry.Overdue, entry.Draining = isStuckTerminating(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
-		// A restart would delete the pod's terminating PVC, or interrupt a user who is copying files to its disk.
+		// Two kinds of pods are not restarted. A pod with a terminating PVC would lose that PVC. A pod that delays the start of
+		// Kafka may do so because a user is copying files to its disk, and a restart would interrupt the copy.
 		if len(s.terminatingPVCs(pod)) > 0 || isWaitingToStartKafka(pod) {
 			entry.DesiredRevision, entry.Requested = entry.Revision, false
 		}

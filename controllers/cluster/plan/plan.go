@@ -20,6 +20,12 @@ import (
 )
 
 // Plan describes the desired state of a cluster and the next actions toward that state.
+//
+// A scale-down takes a broker through three stages:
+//
+//  1. The pool's spec asks for fewer nodes. The broker is cordoned and emptied (field ScaleDown).
+//  2. The broker is empty, and this reconciliation takes its ID out of the pool's status.nodeIds (field Removed).
+//  3. From then on, the broker is "leaving": its pod is deleted, and it is unregistered from Kafka (field Departure).
 type Plan struct {
 	// kafka is the Kafka resource from which objects are rendered. It is the user's resource without the settings that need an
 	// opt-in: an earlier release ignored these settings, so they apply only after the user adds an annotation.
@@ -28,15 +34,15 @@ type Plan struct {
 	optInAnnotations []string
 	// bootstrap has the bootstrap addresses of each listener, by listener name.
 	bootstrap map[string][]apiv1.ListenerAddress
-	// addressWaits has a message for each broker or listener that waits for an address or a certificate.
-	addressWaits []string
+	// addressAndCertificateWaits has a message for each broker or listener that waits for an address or a certificate.
+	addressAndCertificateWaits []string
 	// addressOverdue reports that the wait for addresses has lasted so long that it will probably not end by itself.
 	addressOverdue bool
 	// services has the decisions about the Services of external listeners. For example, a load balancer is withheld (not
 	// created) if it might be public by mistake.
 	services externalServices
-	// settingWarnings are warnings about settings that are not in effect.
-	settingWarnings []Warning
+	// warningsAboutSettings are warnings about settings that are not in effect.
+	warningsAboutSettings []Warning
 	// layout is the assignment of node IDs to node pools.
 	layout     layout
 	versions   versions
@@ -48,8 +54,8 @@ type Plan struct {
 	ScaleDown scaledown.Decision
 	// HeldMessage says why a scale-down is blocked; empty if it is not.
 	HeldMessage string
-	// Departure has the last steps of a scale-down, for the brokers that their pool's status has already dropped: which brokers
-	// to unregister, which are gone from Kafka, and which have to wait.
+	// Departure is the decision about the leaving brokers: which to unregister, which are already unregistered, and which
+	// cannot be unregistered until they have stopped, are fenced, and are found to be still empty.
 	Departure scaledown.Removal
 	// Restored has the brokers whose removal is undone because they got replicas in the meantime. It maps each broker ID to the
 	// name of its pool.
@@ -59,7 +65,8 @@ type Plan struct {
 	// Problems says why the Kafka or its pools are invalid, or cannot be applied. While there are problems, nodes keep the
 	// configuration that they last ran with, and the reconciliation runs only the steps that are safe for an invalid cluster.
 	Problems []string
-	// NotStarted says why a cluster whose status has no cluster ID must not start; nil if it may start.
+	// NotStarted says why the cluster was not started: its status has no cluster ID, and choosing an ID is not safe yet. It is
+	// nil otherwise.
 	NotStarted error
 	// LacksPools reports that the only problem is that a new cluster's pools do not all exist yet.
 	LacksPools bool
@@ -76,8 +83,8 @@ type Plan struct {
 	// demotionWaitStart is when that wait began.
 	AwaitDemotion     []int32
 	demotionWaitStart time.Time
-	// commitments has the node IDs and roles to record in each pool's status, by pool name.
-	commitments map[string]commitment
+	// desiredPoolStatuses has the node IDs and roles to write to each pool's status, by pool name.
+	desiredPoolStatuses map[string]desiredPoolStatus
 	// operatorNamespace is the namespace whose operator pods may connect to all nodes.
 	operatorNamespace string
 	// noNetworkPolicy reports that the cluster must have no NetworkPolicy.
@@ -103,22 +110,24 @@ type Node struct {
 	configMap  *corev1.ConfigMap
 	pvcs       []*corev1.PersistentVolumeClaim
 	DesiredPod *corev1.Pod
-	// readdedPVCs are the old PVCs that the next pod would mount again, because their volumes were removed and then added
+	// pvcsOfVolumesAddedBack are the old PVCs that the next pod would mount again, because their volumes were removed and then added
 	// back.
-	readdedPVCs []string
+	pvcsOfVolumesAddedBack []string
 	// Incomplete reports that the next pod cannot be created yet, because it waits for an address or a certificate, or because
 	// an object that it needs could not be written.
 	Incomplete bool
 	// lacksCertificate reports that the next pod has no certificate yet, or one that clients would refuse.
 	lacksCertificate bool
-	// issuerWaitReason is why a new node gets no pod yet.
+	// issuerWaitReason is set if a new node gets no pod yet because the user's cert-manager issuer has not issued the listener
+	// certificates, or has issued certificates that clients cannot verify.
 	issuerWaitReason issuerWait
 	// advertisedAddresses has the addresses that the broker should advertise, by listener port.
 	advertisedAddresses map[int64]apiv1.ListenerAddress
-	// missingAddress describes an address or certificate for which the next pod waits; empty if nothing is missing.
-	missingAddress string
-	// awaitsWithheldService reports that the node is a new broker, which does not start because its load balancer is withheld.
-	awaitsWithheldService bool
+	// podWaitsFor describes what the next pod waits for, such as "the address of Service x" or "a certificate for ...". It is
+	// empty if no address or certificate is missing.
+	podWaitsFor string
+	// isBlockedByUnsafeService reports that the node is a new broker, which does not start because its load balancer is withheld.
+	isBlockedByUnsafeService bool
 	// addressChange says how the addresses that the running broker advertises differ from advertisedAddresses.
 	addressChange addressChange
 	// addressTypes lists the types of the broker's advertised addresses, such as ExternalIP/IPv4. It is stored in an annotation
@@ -138,9 +147,9 @@ type Options struct {
 	// EmptyFor is how long a cordoned broker must be observed empty before it is removed, and
 	// EmptyForUncordoned is that time for a broker that cannot be cordoned.
 	EmptyFor, EmptyForUncordoned time.Duration
-	// NobodyMoves reports that the operator's rebalance controller is turned off, so that KafkaRebalances are not executed.
+	// NobodyMoves reports that nobody moves replicas for KafkaRebalances, because the operator's rebalance controller is off.
 	NobodyMoves bool
-	// AssignsUsers reports that the platform assigns the user IDs of pods.
+	// AssignsUsers reports that the platform, such as OpenShift, assigns the Unix user IDs of pods.
 	AssignsUsers bool
 	// AllowPrivileged permits pods that do not meet the restricted Pod Security Standard.
 	AllowPrivileged bool
@@ -152,8 +161,8 @@ type Options struct {
 	ExporterImage string
 }
 
-// Evidence is the memory that each plan of a cluster passes on to the next plan, such as the time since which a broker has been
-// empty. It is not persisted, and is gathered again after a restart of the operator.
+// Evidence is what earlier reconciliations of a cluster have observed, such as the time since which a broker has been empty.
+// Each plan passes it on to the next plan. It is not persisted, and is gathered again after a restart of the operator.
 type Evidence struct {
 	// scaleDown remembers since when the brokers that are being removed have been observed empty.
 	scaleDown scaledown.Evidence
@@ -176,7 +185,7 @@ func (p *Plan) UpdateEvidence(e *Evidence) {
 
 // Decide returns the plan of a cluster for its state in Kubernetes (s) and in Kafka (observation). It has no side effects.
 func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Options) *Plan {
-	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{},
+	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), desiredPoolStatuses: map[string]desiredPoolStatus{},
 		operatorNamespace: opts.OperatorNamespace}
 	p.noNetworkPolicy = opts.NoNetworkPolicy
 	p.decideOptIns(s)
@@ -197,7 +206,7 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missingRoles := validate(s, p.kafka)
 	p.Problems = slices.Concat(faults, missingRoles)
-	if s.IsContested() {
+	if s.IsContested() { // Strimzi tries to run this cluster too
 		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")
 	}
 	p.LacksPools = len(faults) == 0 && len(missingRoles) > 0 && s.Kafka.Status.ClusterID == ""
@@ -263,6 +272,7 @@ func (p *Plan) decideNodes(s *State) {
 		if removalsWait && len(n.Removed) > 0 {
 			desired = slices.Sorted(slices.Values(append(slices.Clone(n.Current), n.Added...)))
 		}
+		// Nodes that are to lose the broker role keep it while removals wait.
 		broker := n.broker || n.wasBroker && removalsWait && len(n.UsedToBeBroker) > 0
 		for _, id := range desired {
 			node := nodepool.Node{
@@ -278,7 +288,7 @@ func (p *Plan) decideNodes(s *State) {
 				})
 			}
 		}
-		p.commitments[n.pool.Name] = commitmentOf(n, desired, broker)
+		p.desiredPoolStatuses[n.pool.Name] = desiredStatusOf(n, desired, broker)
 	}
 	slices.SortFunc(p.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(p.Removed, func(a, b nodepool.Node) int { return cmp.Compare(a.ID, b.ID) })
@@ -305,9 +315,11 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 // NeedsWrites reports whether carrying out the plan writes anything to Kubernetes. If so, the caller plans again from uncached
 // reads. Status fields that only inform the user do not count as writes.
 func (p *Plan) NeedsWrites(s *State) bool {
-	waiting, done := p.ControllerPods(s)
+	// These controller pods need the permission to format their disks, or need it taken away.
+	awaitingFormatting, doneFormatting := p.ControllerPods(s)
 	changes, err := p.Changes(s)
-	if err != nil || changes.Any() || len(p.Certificates.Reissue)+len(waiting)+len(done) > 0 || p.Rebalance.Action.Verb != "" {
+	if err != nil || changes.Any() || len(p.Certificates.Reissue)+len(awaitingFormatting)+len(doneFormatting) > 0 ||
+		p.Rebalance.Action.Verb != "" {
 		return true
 	}
 	if len(p.Problems) > 0 {
@@ -316,6 +328,8 @@ func (p *Plan) NeedsWrites(s *State) bool {
 	if len(p.Removed) > 0 || len(p.layout.leaving) > 0 {
 		return true
 	}
+	// The remaining writes are, in this order: the cluster ID, owner references for pods without an owner, finalizers to add to
+	// pools, finalizers to remove from pools, node IDs and roles in the pools' statuses, and restarts.
 	return s.Kafka.Status.ClusterID == "" || len(s.Adoptions())+len(p.PoolsToKeep(s))+len(p.PoolsToRelease(s)) > 0 ||
 		len(p.UncommittedPools(s)) > 0 || p.NeedsRestart(s)
 }
@@ -323,5 +337,5 @@ func (p *Plan) NeedsWrites(s *State) bool {
 // AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
 	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.poolsAwaitingIDs) > 0 || len(p.Removed) > 0 ||
-		len(p.addressWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.addressChange.isRecent })
+		len(p.addressAndCertificateWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.addressChange.isRecent })
 }

@@ -24,8 +24,8 @@ import (
 func (s *State) notReadyReason(n Node, pod *corev1.Pod) string {
 	var reason string
 	switch {
-	case pod == nil && n.missingAddress != "":
-		reason = "it waits for " + n.missingAddress
+	case pod == nil && n.podWaitsFor != "":
+		reason = "it waits for " + n.podWaitsFor
 	case pod == nil:
 		reason = n.issuerWaitReason.String()
 	case stuckpod.LostItsMachine(pod):
@@ -79,6 +79,7 @@ func unschedulableReason(n Node, pod *corev1.Pod) string {
 		if c.Type != corev1.PodScheduled || c.Status != corev1.ConditionFalse || c.Reason != corev1.PodReasonUnschedulable {
 			continue
 		}
+		// As in the scheduler's own message, "node" in these texts means a Kubernetes node.
 		reason := "no node fits: " + truncate(strings.TrimSuffix(c.Message, "."))
 		if key := brokerpod.RackKey(n.input); key != "" && strings.Contains(c.Message, "Pod's node affinity") {
 			reason += "; for spec.kafka.rack, nodes need the label " + key
@@ -179,6 +180,7 @@ func remedyFor(n Node, pod *corev1.Pod, log string) string {
 	case strings.Contains(log, "OutOfMemoryError"):
 		return "raise -Xmx, or the memory limit in spec.resources of KafkaNodePool " + n.Pool
 	case strings.Contains(log, "AccessDeniedException"):
+		// The fix is to set either fsGroup, or runAsUser to the owner of the files.
 		return "it may not write to its disk: set fsGroup in template.pod.securityContext, or the user that owns the files"
 	case strings.Contains(log, "log dirs in") && strings.Contains(log, "have failed"):
 		return "see whether " + describeFullDisk(n, log) + " is full, and raise its size in spec.storage of KafkaNodePool " + n.Pool

@@ -45,12 +45,13 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
 		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
 	}
+	// Sluice withholds (does not create) a Service that might be public by mistake. A warning with the same reason has the fix.
 	if len(p.services.withheld) > 0 {
-		return conditions.Unready(reasonLoadBalancerHeld,
+		return conditions.Unready(reasonServiceWithheld,
 			"clients cannot connect through these Services, which are held back: "+words.List(p.services.withheld, words.Few)), true
 	}
-	if len(p.addressWaits) > 0 {
-		return conditions.Unready(ReasonAddressPending, words.List(p.addressWaits, words.Few)), p.addressOverdue
+	if len(p.addressAndCertificateWaits) > 0 {
+		return conditions.Unready(ReasonAddressPending, words.List(p.addressAndCertificateWaits, words.Few)), p.addressOverdue
 	}
 	if outstanding := p.describeOutstandingChanges(s, observation); len(outstanding) > 0 {
 		return conditions.Unready(apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; ")), false
@@ -63,11 +64,12 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 	return slices.ContainsFunc(p.Nodes, func(n Node) bool {
 		pod := s.Pods[n.Pod]
 		switch state := podState(pod); {
-		case n.Err != nil, n.awaitsWithheldService:
+		case n.Err != nil, n.isBlockedByUnsafeService:
 			return true
-		case state == rolling.Missing && n.missingAddress != "":
+		case state == rolling.Missing && n.podWaitsFor != "":
 			return p.addressOverdue
 		case state == rolling.Missing:
+			// n.Incomplete means that the pod lacks something that it needs, such as an object that could not be written.
 			return n.issuerWaitReason != certificateNotIssued && (n.DesiredPod == nil || n.Incomplete)
 		case state == rolling.Terminating:
 			return now.Sub(pod.DeletionTimestamp.Time) >= podStartTimeout
@@ -79,7 +81,8 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 	})
 }
 
-// needsUserAction reports whether a warning describes a problem that blocks a node until a user acts.
+// needsUserAction reports whether a warning describes a problem that blocks a node until a user acts. For example,
+// ReasonDiskReturned means that a removed volume was added back, and that its old PVC could keep Kafka from starting.
 func needsUserAction(w Warning) bool {
 	return slices.Contains([]string{ReasonPodInvalid, ReasonDiskReturned, ReasonDiskTerminating, ReasonVolumesHoldReplicas, ReasonMetadataMissing}, w.Reason)
 }
@@ -114,7 +117,7 @@ func (p *Plan) describeOutstandingChanges(s *State, observation observed.Cluster
 	if configs := p.pendingConfigs; len(configs) > 0 {
 		all = append(all, "these options have yet to be changed: "+words.List(configs, words.Few))
 	}
-	if version := p.versions.metadataVersionToFinalize(observation.Features, true); version != "" {
+	if version := p.versions.metadataVersionToFinalize(observation.Features, assumeAllUpgraded); version != "" {
 		all = append(all, "the metadata version has yet to be raised to "+version)
 	}
 	return all

@@ -23,6 +23,10 @@ import (
 // Its pod is deleted, its broker is unregistered from Kafka, and finally its other objects are deleted. A node that only loses
 // the broker role, and stays as a controller, also counts as leaving.
 //
+// Plan.ScaleDown is the decision about brokers that are not leaving yet, because they must be emptied first. Plan.Departure,
+// of type scaledown.Removal, is the decision about the leaving brokers. Its list Gone has the brokers that are unregistered,
+// and its list Wait has the brokers that have yet to be found stopped, fenced and still empty.
+//
 // The type layout, which several functions here use, is the assignment of node IDs to pools.
 
 // leavingNode is a node that is being removed, or that is losing its role as a broker.
@@ -41,7 +45,7 @@ type leavingNode struct {
 // have.
 func (s *State) findLeavingNodes(out *layout, current map[int32]bool) {
 	for _, n := range out.pools {
-		for _, id := range s.idsInUse(n.pool) {
+		for _, id := range s.idsWithObjects(n.pool) {
 			if current[id] {
 				continue
 			}
@@ -139,7 +143,7 @@ func (l leavingNode) deletions(s *State) []Change {
 	add := func(o client.Object) {
 		changes = append(changes, Change{Verb: Remove, Object: o, Reason: "its node is gone"})
 	}
-	for _, r := range s.revisionsOf(pod) {
+	for _, r := range s.controllerRevisionsOf(pod) {
 		add(r)
 	}
 	if cm := s.ConfigMaps[pod]; cm != nil {

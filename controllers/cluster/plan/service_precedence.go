@@ -18,7 +18,8 @@ import (
 // say which value takes precedence.
 //
 // Normally the template's value does, as in Strimzi. In Sluice 0.3.0 the listener's value did. Listeners that were created
-// under 0.3.0 keep that behavior, because otherwise an upgrade could make their load balancers public. They are recognized by
+// under 0.3.0 keep that behavior, because an upgrade must not change the annotations of their load balancers. For example, the
+// listener may set a cloud's annotation to "internal", and the template to "internet-facing". Such listeners are recognized by
 // their Services, which lack apiv1.AnnotationPrecedence.
 const (
 	precedenceTemplate = "template"
@@ -34,17 +35,19 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 		p.services.listenersOverridingTemplate = append(p.services.listenersOverridingTemplate, l.Name)
 	}
 	for _, name := range services {
-		p.services.templateWins[name] = precedence == precedenceTemplate
+		p.services.templateOverridesListener[name] = precedence == precedenceTemplate
 	}
 	if len(conflicts) == 0 {
 		return
 	}
+	// Each conflict names its template, as in "annotation example.com/scheme in template.perPodService".
 	conflict := fmt.Sprintf("listener %s has another value for the %s", l.Name, words.List(conflicts, words.Few))
 	if !known {
+		// Withhold (do not create) the Services, because the wrong value could make them public.
 		for _, name := range services {
 			p.services.withhold(name)
 		}
-		p.warn(reasonLoadBalancerHeld, "%s. Its Services are not created again, because it is unknown which value they had. Remove one of the two values", conflict)
+		p.warn(reasonServiceWithheld, "%s. Its Services are not created again, because it is unknown which value they had. Remove one of the two values", conflict)
 		return
 	}
 	p.services.precedences = append(p.services.precedences, l.Name+"="+precedence)

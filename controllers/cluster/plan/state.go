@@ -25,7 +25,8 @@ type State struct {
 	Kafka *apiv1.Kafka
 	// Pools are the node pools with the cluster's label, sorted by name.
 	Pools []*apiv1.KafkaNodePool
-	// OtherPools are the names of pools that have the cluster's label although their nodes belong to another Kafka cluster.
+	// OtherPools are the names of the pools of other Kafka clusters that have this cluster's label, for example because a user
+	// edited the label. They are recognized by the cluster ID in their status, and are left out of Pools.
 	OtherPools []string
 	// Pods, ConfigMaps and Claims (PVCs) of the Kafka nodes, by name.
 	Pods       map[string]*corev1.Pod
@@ -51,7 +52,7 @@ type State struct {
 	Revisions map[string][]*appsv1.ControllerRevision
 	// unreadableRevisions are the ControllerRevisions that cannot be decoded, by revision name.
 	unreadableRevisions map[string]unreadableRevision
-	// Unannotated has the sorted names of the pods that lack the revision annotation, which identifies a pod's configuration. A
+	// Unannotated has the sorted names of the pods that lack apiv1.AnnotationRevision, the hash of a pod's configuration. A
 	// mutating webhook may have removed the annotation.
 	Unannotated []string
 	// Facts is the ConfigMap in which the operator publishes Kafka's observed state for the webhooks and the other controllers;
@@ -73,8 +74,8 @@ type State struct {
 	Racks map[string]string
 	// NodeAddresses has the addresses of the Kubernetes nodes that brokers advertise, by node name.
 	NodeAddresses map[string][]corev1.NodeAddress
-	// CordonedMachines tells which Kubernetes nodes are cordoned. It is filled in only while a cordoned Kubernetes node keeps a
-	// pod from being scheduled.
+	// CordonedMachines tells which Kubernetes nodes ("machines", as opposed to Kafka nodes) are cordoned, by node name. It is
+	// filled in only while a cordoned Kubernetes node keeps a pod from being scheduled.
 	CordonedMachines map[string]bool
 	// MetricsRules is the user's ConfigMap that metricsConfig names; nil if there is none.
 	MetricsRules *corev1.ConfigMap
@@ -179,9 +180,9 @@ func hasController[T client.Object](objects map[string]T, pool string) bool {
 	return false
 }
 
-// idsInUse returns the IDs of a pool's nodes that still have a pod, a ConfigMap, or a PVC that is deleted with its node. A new
-// node cannot get such an ID until these objects are gone.
-func (s *State) idsInUse(pool *apiv1.KafkaNodePool) []int32 {
+// idsWithObjects returns the IDs of a pool's nodes that still have a pod, a ConfigMap, or a PVC that is deleted with its node.
+// A new node cannot get such an ID until these objects are gone.
+func (s *State) idsWithObjects(pool *apiv1.KafkaNodePool) []int32 {
 	ids := idsOf(s.Pods, s.Kafka.Name, pool.Name, anyObject[*corev1.Pod])
 	ids = append(ids, idsOf(s.ConfigMaps, s.Kafka.Name, pool.Name, anyObject[*corev1.ConfigMap])...)
 	return append(ids, idsOf(s.Claims, s.Kafka.Name, pool.Name, s.isDeletedWithNode)...)
@@ -198,7 +199,8 @@ func (s *State) podsForScaleDown() map[int32]scaledown.Pod {
 	return pods
 }
 
-// Differs reports whether a user changed the cluster's resources since an earlier state.
+// Differs reports whether the Kafka or its pools were edited, added or replaced since an earlier state. It compares only their
+// UIDs, generations and annotations, and ignores all other objects.
 func (s *State) Differs(before *State) bool {
 	same := func(a, b client.Object) bool {
 		return a.GetUID() == b.GetUID() && a.GetGeneration() == b.GetGeneration() && maps.Equal(a.GetAnnotations(), b.GetAnnotations())

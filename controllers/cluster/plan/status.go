@@ -14,7 +14,7 @@ import (
 // were.
 func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	status.ObservedGeneration = s.Kafka.Generation
-	if p.NotStarted == nil {
+	if p.NotStarted == nil { // NotStarted is the error that keeps a cluster without an ID from starting
 		status.AutoRebalance = p.Rebalance.Status
 		p.fillMetadataVersion(s, observation, status)
 	}
@@ -52,7 +52,7 @@ const (
 	ReasonReconciliationFailed        = "ReconciliationFailed"
 	ReasonPodsNotReady                = "PodsNotReady"
 	ReasonLogDirOffline               = "LogDirOffline"
-	ReasonDiskReturned                = "DiskReturned"
+	ReasonDiskReturned                = "DiskReturned" // a removed volume was added back, and its old PVC is unsafe to mount
 	ReasonStorageClassNotChanged      = "StorageClassNotChanged"
 	ReasonRemoveNodeIDsSet            = "RemoveNodeIDsSet"
 	reasonPlainListeners              = "PlainListeners"
@@ -71,20 +71,20 @@ const (
 	reasonMetadataVersionNotLowered   = "MetadataVersionNotLowered"
 	ReasonBrokerWithoutPool           = "BrokerWithoutPool"
 	ReasonPodInvalid                  = "PodInvalid"
-	ReasonRevisionRemoved             = "RevisionRemoved"
+	ReasonRevisionRemoved             = "RevisionRemoved" // pods have lost the annotation with their configuration hash
 	ReasonRevisionUnreadable          = "RevisionUnreadable"
 	ReasonClaimNotChanged             = "ClaimNotChanged"
 	ReasonStrimziPodSetExists         = apiv1.ReasonStrimziPodSetExists
 	ReasonStrimziPodsRemain           = apiv1.ReasonStrimziPodsRemain
 	ReasonStrimziEntityOperatorRuns   = apiv1.ReasonStrimziEntityOperatorRuns
-	ReasonNameTaken                   = "NameTaken"
+	ReasonNameTaken                   = "NameTaken" // somebody else's object has a name that the cluster needs
 	ReasonAwaitsStrimzi               = "AwaitsStrimzi"
 	ReasonClusterNotStarted           = "ClusterNotStarted"
 	ReasonDiskOfAnotherCluster        = "DiskOfAnotherCluster"
 	ReasonNewNodesWait                = "NewNodesWait"
 	ReasonDiskTerminating             = "DiskTerminating"
 	ReasonPoolOfAnotherCluster        = "PoolOfAnotherCluster"
-	reasonMetadataLogStays            = "MetadataLogStays"
+	reasonMetadataLogNotMoved         = "MetadataLogStays"
 	ReasonVolumesHoldReplicas         = "VolumesHoldReplicas"
 	ReasonControllersCannotChange     = "ControllersCannotChange"
 	ReasonMetadataMissing             = "MetadataMissing"
@@ -129,12 +129,12 @@ func Condition(kind, reason, message string) apiv1.Condition {
 }
 
 func (p *Plan) warn(reason, format string, args ...any) {
-	p.settingWarnings = append(p.settingWarnings, Warning{reason, fmt.Sprintf(format, args...)})
+	p.warningsAboutSettings = append(p.warningsAboutSettings, Warning{reason, fmt.Sprintf(format, args...)})
 }
 
 // warnings returns the warnings that follow from the plan itself.
 func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
-	warnings := slices.Clone(p.settingWarnings)
+	warnings := slices.Clone(p.warningsAboutSettings)
 	add := func(reason, message string) {
 		if message != "" {
 			warnings = append(warnings, Warning{reason, message})
@@ -145,16 +145,16 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	for _, w := range p.Certificates.Warnings {
 		add(w.Reason, w.Message)
 	}
-	add(apiv1.ReasonScaleDownPreventionCheck, p.HeldMessage)
+	add(apiv1.ReasonScaleDownPreventionCheck, p.HeldMessage) // why brokers cannot be removed yet
 	add(ReasonControllersCannotChange, p.describeRefusedControllerChanges())
 	add(p.Rebalance.Warning.Reason, p.Rebalance.Warning.Message)
 	add(ReasonScaleDownAwaitsRebalance, p.describeRemovalAwaitingRebalance())
 	add(ReasonDiskOfAnotherCluster, p.describePVCsOfOtherClusters(s))
 	add(ReasonPoolOfAnotherCluster, s.describeIgnoredPools())
-	add(reasonMetadataLogStays, p.describeUnmovedMetadataLogs())
+	add(reasonMetadataLogNotMoved, p.describeUnmovedMetadataLogs())
 	add(ReasonDiskTerminating, p.describeTerminatingPVCs(s))
 	add(ReasonLogDirOffline, p.describeOfflineLogDirs(observation))
-	add(ReasonDiskReturned, p.describeReaddedPVCs())
+	add(ReasonDiskReturned, p.describeVolumesAddedBack())
 	add(ReasonStorageClassNotChanged, p.describeStorageClassMismatches(s))
 	add(ReasonMetadataEphemeral, p.describeEphemeralMetadata(s))
 	add(ReasonVolumesHoldReplicas, p.describeRemovedVolumesWithReplicas(s, observation))

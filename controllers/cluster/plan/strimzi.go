@@ -18,8 +18,8 @@ import (
 //   - Strimzi cannot adopt a pod of Sluice, which already has a controlling owner. Strimzi stops processing a StrimziPodSet at
 //     the first such pod, and creates none of the missing pods that are listed after it (see its StrimziPodSetController).
 
-// IsStrimzis reports whether the cluster is Strimzi's: Sluice has no pod in it, and Strimzi has created or is about to create
-// its pods. s.Pods has only the pods of Sluice.
+// IsStrimzis (read "is Strimzi's") reports whether the cluster belongs to Strimzi: Sluice has no pod in it, and Strimzi has
+// created or is about to create its pods. s.Pods has only the pods of Sluice.
 func (s *State) IsStrimzis() bool {
 	switch {
 	case len(s.Pods) > 0:
@@ -39,13 +39,13 @@ func (s *State) IsContested() bool { return len(s.PodSets) > 0 && !s.IsStrimzis(
 // isStrimziPod reports whether Strimzi created the named pod.
 func (s *State) isStrimziPod(pod string) bool { return slices.Contains(s.StrimziPods, pod) }
 
-// ObsoleteParts returns the changes that delete the ControllerRevisions of nodes that Strimzi now runs. Sluice recreates
-// missing pods from these revisions. Strimzi may change a node's Kafka version and disks, so if Sluice took the cluster over
-// again, a pod from an old revision could harm the node's data.
+// ObsoleteParts returns the changes that delete the ControllerRevisions of nodes that Strimzi runs. These revisions store a
+// node's "parts" (its ConfigMap, PVCs and pod), from which Sluice recreates a missing pod. Strimzi may change a node's Kafka
+// version and disks, so if Sluice took the cluster over again, a pod from an old revision could harm the node's data.
 func (s *State) ObsoleteParts() []Change {
 	var changes []Change
 	for _, pod := range s.StrimziPods {
-		for _, r := range s.revisionsOf(pod) {
+		for _, r := range s.controllerRevisionsOf(pod) {
 			changes = append(changes, Change{Verb: Remove, Object: r, Reason: "Strimzi runs the node"})
 		}
 	}
@@ -54,7 +54,8 @@ func (s *State) ObsoleteParts() []Change {
 
 const keepStrimziAwayAdvice = "keep Strimzi away from this Kafka, with its STRIMZI_CUSTOM_RESOURCE_SELECTOR or its watched namespaces"
 
-// Takeover returns a warning that lists the remaining steps before Sluice can take over a cluster from Strimzi.
+// Takeover returns the warning about a pending takeover, and changes nothing. The warning lists the steps that the user has to
+// take before Sluice can run a cluster of Strimzi.
 func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
 		"Sluice starts its own when all are gone. Left to do: ", words.Named("pod", s.StrimziPods, words.Few))}
@@ -74,7 +75,8 @@ func (s *State) Takeover() Warning {
 	return w
 }
 
-// Contest returns a warning that says how to repair a cluster that both Strimzi and Sluice try to run.
+// Contest returns the warning for a contested cluster, which both Strimzi and Sluice try to run. The warning says how to repair
+// the cluster.
 func (p *Plan) Contest(s *State, reconcileErr error) Warning {
 	message := fmt.Sprintf("Strimzi has created the StrimziPodSets %s for this cluster, which Sluice runs, and overwrites its objects. "+
 		"Sluice recreates missing pods as they were, and all changes wait. To repair this: %s; then %s",

@@ -43,7 +43,7 @@ func (s *State) isRevisionUnreadable(revision string) bool {
 
 // hadPod reports whether a node has had a pod before, which is the case if it has any ControllerRevision, readable or not.
 func (s *State) hadPod(pod string) bool {
-	return len(s.revisionsOf(pod)) > 0 ||
+	return len(s.controllerRevisionsOf(pod)) > 0 ||
 		slices.ContainsFunc(slices.Collect(maps.Values(s.unreadableRevisions)), func(r unreadableRevision) bool { return r.pod == pod })
 }
 

@@ -103,6 +103,9 @@ func fullMetadataVersion(release configdef.Release, desired string) string {
 	return full
 }
 
+// assumeAllUpgraded makes metadataVersionToFinalize return the version that is due once all nodes are upgraded.
+const assumeAllUpgraded = true
+
 // metadataVersionToFinalize returns the desired metadata version if it is higher than the finalized version, and "" otherwise.
 // It also returns "" unless allUpgraded is true, because a node with an older Kafka version may not support it.
 func (v versions) metadataVersionToFinalize(features observed.Value[observed.Features], allUpgraded bool) string {
@@ -124,8 +127,10 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 		return false
 	}
 	for _, n := range p.Nodes {
-		if n.awaitsWithheldService && s.Pods[n.Pod] == nil {
-			continue // it will start with the desired version
+		if n.isBlockedByUnsafeService && s.Pods[n.Pod] == nil {
+			// This new broker does not start while Sluice refuses to create its Service, which might be public by mistake. It
+			// will start with the desired version.
+			continue
 		}
 		if s.Pods[n.Pod] == nil {
 			return false
@@ -145,7 +150,7 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 // NextMetadataVersion is the metadata version to finalize next; empty if there is none. ready reports whether all
 // nodes support it.
 func (p *Plan) NextMetadataVersion(s *State, observation observed.Cluster) (version string, ready bool) {
-	return p.versions.metadataVersionToFinalize(observation.Features, true),
+	return p.versions.metadataVersionToFinalize(observation.Features, assumeAllUpgraded),
 		p.versions.metadataVersionToFinalize(observation.Features, p.allNodesUpgraded(s, observation)) != ""
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestRequestedKafkaVersionIsUsedUnlessUnsupportedOrAnUnsafeDowngrade(t *testing.T) {
+func TestClusterRunsTheRequestedKafkaVersionOnlyIfThatIsSafe(t *testing.T) {
 	unknown := observed.Unknown[observed.Features](errors.New("nobody answers"))
 	at := func(version string) observed.Value[observed.Features] {
 		return observed.Known(observed.Features{MetadataVersion: version})

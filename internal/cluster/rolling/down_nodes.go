@@ -13,17 +13,17 @@ import (
 type servingState int
 
 const (
-	// roleDown means that the node does not serve in this role, so a restart disrupts nothing.
-	roleDown servingState = iota
-	// roleUp means that the node serves in this role.
-	roleUp
-	// roleUnknown means that the node's state could not be observed.
-	roleUnknown
+	// stateNotServing means that the node does not serve in this role, so a restart disrupts nothing.
+	stateNotServing servingState = iota
+	// stateServing means that the node serves in this role.
+	stateServing
+	// stateUnknown means that the node's state could not be observed.
+	stateUnknown
 )
 
 // isDown reports whether a node serves neither as broker nor as controller.
 func (c *cluster) isDown(n Node) bool {
-	return c.brokerState(n) == roleDown && c.controllerState(n) == roleDown
+	return c.brokerState(n) == stateNotServing && c.controllerState(n) == stateNotServing
 }
 
 // brokerState returns whether a node serves as a broker. Kafka's metadata takes precedence over the pod's readiness, because
@@ -32,22 +32,22 @@ func (c *cluster) isDown(n Node) bool {
 func (c *cluster) brokerState(n Node) servingState {
 	switch {
 	case !n.Broker, n.State == Unschedulable:
-		return roleDown
+		return stateNotServing
 	case c.isQuorumLost():
 		return stateFromReadiness(n)
-	case c.impacts[n.ID].inLiveISR:
-		return roleUp
+	case c.restartImpacts[n.ID].inISROfOnlinePartition:
+		return stateServing
 	case n.State == Ready && errors.Is(c.in.Partitions.Err(), observed.ErrStaleMetadata):
-		return roleUp // stale metadata may show the broker as fenced although it is back
+		return stateServing // stale metadata may show the broker as fenced although it is back
 	case c.isFenced(n):
-		return roleDown
+		return stateNotServing
 	case c.in.Registration.Known(), n.State == Ready:
-		return roleUp
+		return stateServing
 	case c.in.Partitions.Known(), c.readyBrokers == 0:
-		// The pod is not ready. In addition, the broker is in no ISR with a leader, or no other broker is ready either.
-		return roleDown
+		// The pod is not ready. In addition, the broker is not in the ISR of any online partition, or no broker at all is ready.
+		return stateNotServing
 	}
-	return roleUnknown
+	return stateUnknown
 }
 
 // controllerState returns whether a node serves as a controller. If the quorum cannot be observed and too few controller pods
@@ -55,13 +55,13 @@ func (c *cluster) brokerState(n Node) servingState {
 func (c *cluster) controllerState(n Node) servingState {
 	switch {
 	case !n.Controller, n.State == Unschedulable:
-		return roleDown
+		return stateNotServing
 	case n.State == Ready, c.quorum.isVoter(n.ID) && !c.quorum.IsBehind(n.ID):
-		return roleUp
+		return stateServing
 	case c.quorum.known, c.readyControllers < majority(c.controllerCount):
-		return roleDown
+		return stateNotServing
 	}
-	return roleUnknown
+	return stateUnknown
 }
 
 // isQuorumLost reports whether the controller quorum appears to be lost: neither the quorum nor the partitions can be
@@ -73,7 +73,7 @@ func (c *cluster) isQuorumLost() bool {
 // stateFromReadiness judges whether a node serves by the readiness of its pod alone.
 func stateFromReadiness(n Node) servingState {
 	if n.State == Ready {
-		return roleUp
+		return stateServing
 	}
-	return roleDown
+	return stateNotServing
 }

@@ -36,8 +36,8 @@ func (e Evictions) AllowsAny() bool { return e.Open || e.Unready || e.Exempt != 
 //   - The node is unhealthy itself, so the eviction may repair it.
 //   - The drain of its Kubernetes node is waiting for it (see nextToDrain).
 //
-// At most one pod is exempt from the PDB, because the exemption stays in effect if the operator stops. Several exempt pods
-// could then recover and be evicted together.
+// At most one pod is exempt from the PDB. If several pods were exempt and the operator stopped, nobody would end their
+// exemptions when they recover, and they could all be evicted at once.
 func Evictable(in Input) Evictions {
 	c := newCluster(in.forEvictions())
 	if len(c.recovering) > 0 {
@@ -51,6 +51,8 @@ func Evictable(in Input) Evictions {
 	return Evictions{Open: true}
 }
 
+// evictionsBlockedPrefix is followed by the reasons. In these, "node 3" means the Kafka node with ID 3, and "for node 3" says
+// which Kafka node the drain waits for.
 const evictionsBlockedPrefix = "pods cannot be evicted, so a drain of their Kubernetes nodes waits: "
 
 // evictableWhileRecovering decides on evictions while some nodes are recovering, which means not ready or not in sync. A PDB
@@ -149,7 +151,7 @@ func EvictionTopics(in Input) []string {
 	c := newCluster(in.forEvictions())
 	needsISRCheck := map[int32]bool{}
 	for _, n := range c.nodes {
-		needsISRCheck[n.ID] = c.brokerState(n) == roleUp && c.checkPreconditions(n) == nil
+		needsISRCheck[n.ID] = c.brokerState(n) == stateServing && c.checkPreconditions(n) == nil
 	}
 	partitions, _ := in.Partitions.Get()
 	topics := map[string]bool{}

@@ -14,7 +14,7 @@ import (
 // checkBroker returns a Wait if restarting a broker would take partitions below min.insync.replicas, or if that cannot be
 // determined.
 func (c *cluster) checkBroker(n Node) *Wait {
-	impact := c.impacts[n.ID]
+	impact := c.restartImpacts[n.ID]
 	switch {
 	case !c.in.Partitions.Known():
 		return c.blockedByFailedRead(n, "the partitions", c.in.Partitions.Err())
@@ -26,6 +26,8 @@ func (c *cluster) checkBroker(n Node) *Wait {
 	return nil
 }
 
+// blockedByMinISR returns a Wait with a message such as "without node 3 2 partitions (a-0, b-0) would have too few ...", in
+// which 3 is the node's ID.
 func blockedByMinISR(n Node, atRisk partitionSample) *Wait {
 	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d %s would have too few replicas in sync for min.insync.replicas; "+
 		"bring their other replicas back in sync, or, %s", n.ID, atRisk.format(), manualRestartAdvice(n.Pod))}
@@ -45,8 +47,9 @@ func (c *cluster) blockedByUnknownMinISR(n Node, partitions partitionSample) *Wa
 func Topics(in Input) []string {
 	c := newCluster(in)
 	needsISRCheck := map[int32]bool{}
-	// The restart order groups nodes by rank: unhealthy nodes, standby controllers, the active controller, and brokers. As
-	// in Next, the ranks after that of the first healthy node cannot be restarted yet, so the loop stops there.
+	// The candidates are sorted by rank: unready nodes, out-of-sync nodes, standby controllers, the active controller, and
+	// brokers. Every rank above rankOutOfSync is for healthy nodes. As in Next, only the lowest of these ranks that has a
+	// candidate is considered. For example, while a standby controller needs a restart, the loop stops before the brokers.
 	var firstHealthy *Node
 	for _, n := range c.restartCandidates() {
 		if firstHealthy != nil && c.rank(*firstHealthy) != c.rank(n) {
@@ -55,7 +58,7 @@ func Topics(in Input) []string {
 		if firstHealthy == nil && c.rank(n) > rankOutOfSync {
 			firstHealthy = &n
 		}
-		if c.brokerState(n) == roleUp && c.checkPreconditions(n) == nil {
+		if c.brokerState(n) == stateServing && c.checkPreconditions(n) == nil {
 			needsISRCheck[n.ID] = true
 		}
 	}
@@ -96,11 +99,11 @@ func (s partitionSample) format() string {
 
 // restartImpact is what the restart of one node means for the partitions.
 type restartImpact struct {
-	inLiveISR      bool            // the node is in the ISR of a partition that has a leader
-	outOfSync      partitionSample // partitions whose replica on the node is out of sync
-	atRisk         partitionSample // partitions that would fall below min.insync.replicas until other replicas catch up
-	unknownMinISR  partitionSample // partitions with the node in their ISR, whose min.insync.replicas is not known
-	noSpareReplica partitionSample // partitions that fall below min.insync.replicas however long the restart waits
+	inISROfOnlinePartition bool            // the node is in the ISR of a partition that has a leader
+	outOfSync              partitionSample // partitions whose replica on the node is out of sync
+	atRisk                 partitionSample // partitions that would fall below min.insync.replicas until other replicas catch up
+	unknownMinISR          partitionSample // partitions with the node in their ISR, whose min.insync.replicas is not known
+	noSpareReplica         partitionSample // partitions that fall below min.insync.replicas however long the restart waits
 }
 
 // restartImpacts computes the impact of each node's restart, in a single pass over the partitions.
@@ -126,7 +129,7 @@ func (in Input) restartImpacts() map[int32]*restartImpact {
 				}
 				continue
 			}
-			impact.inLiveISR = impact.inLiveISR || p.Leader >= 0
+			impact.inISROfOnlinePartition = impact.inISROfOnlinePartition || p.Leader >= 0
 			impact.classifyPartition(id, p, minISR, known)
 		}
 	}

@@ -31,8 +31,8 @@ func (c *cluster) restartCandidates() []Node {
 type rank int
 
 const (
-	// rankUnready is for nodes that are not ready or do not serve. They come first, because restarting them is the least
-	// disruptive.
+	// rankUnready is for nodes whose pod is not ready, or that work neither as a broker nor as a controller, such as a fenced
+	// broker. They come first, because restarting them is the least disruptive.
 	rankUnready rank = iota
 	// rankOutOfSync is for nodes that are out of sync, and may never catch up without a restart, for example after a disk
 	// failure.

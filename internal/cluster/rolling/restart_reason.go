@@ -11,11 +11,11 @@ func (c *cluster) describeRestart(n Node) string {
 	if c.isDown(n) {
 		return reason + "; the node is down anyway"
 	}
-	if partitions := c.impacts[n.ID].noSpareReplica; c.brokerState(n) == roleUp && partitions.count > 0 {
+	if partitions := c.restartImpacts[n.ID].noSpareReplica; c.brokerState(n) == stateServing && partitions.count > 0 {
 		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because they do not have more replicas than that",
 			partitions.format())
 	}
-	if c.controllerState(n) == roleUp && c.controllerCount == 1 {
+	if c.controllerState(n) == stateServing && c.controllerCount == 1 {
 		reason += "; it is the only controller, so metadata cannot change until it is back"
 	}
 	return reason

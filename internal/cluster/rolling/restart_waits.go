@@ -9,7 +9,8 @@ import (
 )
 
 // This file has the checks that make the restart of a node wait, and the messages that explain each wait. Several checks use
-// c.recovering: the nodes that are not ready or not in sync, and whose restart has already begun or is not due.
+// c.recovering, the unhealthy nodes (not ready or not in sync) that are left to recover by themselves. Such a node either is
+// already being restarted, or is up to date and needs no restart.
 
 // Message returns the condition message that explains why no node is being restarted. It is empty if a node is being
 // restarted, or if no node needs a restart.
@@ -21,7 +22,7 @@ func (d Decision) Message() string {
 	omitted := 0
 	for _, w := range d.Waits {
 		switch {
-		case w.Cause == CauseTurn:
+		case w.Cause == CauseTurn: // left out, because the node only waits for a node whose own reason is in the list
 		case len(texts) < maxListedReasons:
 			texts = append(texts, w.Message)
 		default:
@@ -43,12 +44,12 @@ func (c *cluster) checkRestart(n Node) *Wait {
 	if wait := c.checkPreconditions(n); wait != nil {
 		return wait
 	}
-	if c.brokerState(n) == roleUp {
+	if c.brokerState(n) == stateServing {
 		if wait := c.checkBroker(n); wait != nil {
 			return wait
 		}
 	}
-	if c.controllerState(n) == roleUp {
+	if c.controllerState(n) == stateServing {
 		return c.checkController(n)
 	}
 	return nil
@@ -66,7 +67,7 @@ func (c *cluster) checkPreconditions(n Node) *Wait {
 		return c.blockedByNode(n, other)
 	}
 	brokerState, controllerState := c.brokerState(n), c.controllerState(n)
-	if brokerState == roleUnknown || controllerState == roleUnknown {
+	if brokerState == stateUnknown || controllerState == stateUnknown {
 		return c.blockedByUnknownNodeState(n)
 	}
 	if c.isDown(n) {
@@ -132,7 +133,7 @@ func (c *cluster) findNodeToWaitFor(n Node) (Node, bool) {
 // isHealthy reports whether a node's pod is ready, all of its replicas are in sync, and the node is not known to be fenced
 // or to lag behind the active controller. A restart is complete once this is true.
 func (c *cluster) isHealthy(n Node) bool {
-	return n.State == Ready && !c.isFenced(n) && c.impacts[n.ID].outOfSync.count == 0 && !c.lagsBehindController(n)
+	return n.State == Ready && !c.isFenced(n) && c.restartImpacts[n.ID].outOfSync.count == 0 && !c.lagsBehindController(n)
 }
 
 // isFenced reports whether a broker is known to be fenced or unregistered. Its pod may still be ready, because a broker opens
@@ -176,7 +177,7 @@ func (c *cluster) describeProblem(n Node) string {
 	if c.isFenced(n) {
 		return "its pod " + n.Pod + " is ready, but its broker is fenced or not registered; if it stays so, see the pod's log"
 	}
-	if outOfSync := c.impacts[n.ID].outOfSync; outOfSync.count > 0 {
+	if outOfSync := c.restartImpacts[n.ID].outOfSync; outOfSync.count > 0 {
 		return "it is not in sync for " + outOfSync.format() + "; if it stays so, see the log of pod " + n.Pod
 	}
 	if c.lagsBehindController(n) {
@@ -187,7 +188,7 @@ func (c *cluster) describeProblem(n Node) string {
 
 func (c *cluster) blockedByUnknownNodeState(n Node) *Wait {
 	subject, err := "its registration", c.in.Registration.Err()
-	if c.brokerState(n) != roleUnknown {
+	if c.brokerState(n) != stateUnknown {
 		subject, err = "the quorum of the controllers", c.in.Quorum.Err()
 	}
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("the pod of node %d is not ready, but Kafka may still run on it: %s could not be read (%v); "+

@@ -158,7 +158,7 @@ func TestMinISRIsLookedUpOnlyForTopicsOnBrokersDueForARestart(t *testing.T) {
 	}
 }
 
-func TestPodWithANewIPDoesNotDelayRestartingItselfOrADownNode(t *testing.T) {
+func TestDownNodeIsRestartedWithoutWaitingForDNSCachesToExpire(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"its own restart":     separate(old(3), settling(3)),

@@ -67,7 +67,7 @@ func late(id int32) change {
 
 // A cluster that never came up gets its corrected configuration node by node, even though no node becomes ready until all
 // nodes have it.
-func TestRollingUpdateReachesEveryNodeEvenIfTheClusterIsDown(t *testing.T) {
+func TestEveryNodeIsRestartedEvenIfTheClusterIsDown(t *testing.T) {
 	t.Parallel()
 	for name, in := range map[string]rolling.Input{
 		"separate roles": separate(old(0, 1, 2, 3, 4, 5), down(0, 1, 2, 3, 4, 5), unseen),

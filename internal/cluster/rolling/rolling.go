@@ -14,7 +14,7 @@ import (
 // next node waits until the previous node is ready, in sync and reachable for clients.
 //
 // A node that is already down skips these checks, so that a cluster that a bad configuration has taken down can be repaired.
-// Such a node waits only while some pod is terminating, or while it may still start by itself.
+// Such a node waits in only two cases: any pod of the cluster is terminating, or the node may still start without a restart.
 func Next(in Input) Decision {
 	c := newCluster(in)
 	var d Decision
@@ -52,7 +52,8 @@ type Input struct {
 	// Kafka's metadata is stale.
 	Registration observed.Value[observed.Registration]
 	Partitions   observed.Value[[]observed.Partition]
-	// MinInSync is min.insync.replicas by topic. It must cover the topics that the function Topics returns.
+	// MinInSync is min.insync.replicas by topic. It must cover the topics with an in-sync replica on a broker that could be
+	// restarted next. The function Topics lists them.
 	MinInSync observed.Value[map[string]int]
 	// Quorum is the state of the controller quorum.
 	Quorum observed.Value[observed.Quorum]
@@ -152,22 +153,22 @@ const (
 
 // cluster is an Input, indexed for queries.
 type cluster struct {
-	in         Input
-	nodes      []Node // ascending by ID
-	impacts    map[int32]*restartImpact
-	registered map[int32]observed.Broker
-	quorum     quorum
+	in             Input
+	nodes          []Node // ascending by ID
+	restartImpacts map[int32]*restartImpact
+	registered     map[int32]observed.Broker
+	quorum         quorum
 
 	readyBrokers, readyControllers, controllerCount int
 
 	// Both lists hold unhealthy nodes: nodes that are not ready or not in sync. The nodes in unhealthyOutdated still need a
-	// restart. The nodes in recovering do not, because their restart has already begun or no restart is due.
+	// restart. The nodes in recovering do not, because their restart has already begun or they are up to date.
 	recovering, unhealthyOutdated []Node
 }
 
 func newCluster(in Input) *cluster {
 	c := &cluster{
-		in: in, impacts: in.restartImpacts(), quorum: in.readQuorum(),
+		in: in, restartImpacts: in.restartImpacts(), quorum: in.readQuorum(),
 		nodes: slices.SortedFunc(slices.Values(in.Nodes), func(a, b Node) int { return cmp.Compare(a.ID, b.ID) }),
 	}
 	registration, _ := in.Registration.Get()

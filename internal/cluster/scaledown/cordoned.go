@@ -5,22 +5,22 @@ import "github.com/sluice-kafka/sluice/internal/kafka/observed"
 // A cordoned broker accepts no new replicas (KIP-1066). Before a broker is removed, it must be found empty in two
 // observations of Kafka. This file determines whether the broker could still get a replica in between.
 
-// brokerMode says whether a broker can get new replicas. It decides how far apart the two observations must be. Both
-// observations, and all between them, must show the same mode.
-type brokerMode int
+// cordonState says whether a broker is cordoned, cannot be cordoned, or is fenced. It decides how far apart the two
+// observations must be. Both observations, and all between them, must show the same state.
+type cordonState int
 
 const (
-	// modeInconclusive means that the observation does not count: data is missing, or the cordon has not taken effect yet.
-	modeInconclusive brokerMode = iota
-	// modeCordoned means that the broker is registered and not fenced, and reports all of its online log directories as
+	// stateUndetermined means that the observation does not count: data is missing, or the cordon has not taken effect yet.
+	stateUndetermined cordonState = iota
+	// stateCordoned means that the broker is registered and not fenced, and reports all of its online log directories as
 	// cordoned.
-	modeCordoned
-	// modeCordonUnsupported means that the broker is registered and not fenced, but cannot be cordoned, because Kafka or its
+	stateCordoned
+	// stateCordonUnsupported means that the broker is registered and not fenced, but cannot be cordoned, because Kafka or its
 	// metadata version is older than 4.3.
-	modeCordonUnsupported
-	// modeFenced means that the broker is fenced or not registered, so its own answers cannot be trusted. The controller places
+	stateCordonUnsupported
+	// stateFenced means that the broker is fenced or not registered, so its own answers cannot be trusted. The controller places
 	// a replica on a fenced broker only if there are too few other brokers.
-	modeFenced
+	stateFenced
 )
 
 // brokerIndex holds the registrations, log directories and cordons of one observation of Kafka, for lookups by broker ID.
@@ -49,29 +49,29 @@ func (in Input) indexBrokers() brokerIndex {
 	return index
 }
 
-// modeOf returns the mode of a broker. If the mode is inconclusive, it also returns what the removal is waiting for.
-func (index brokerIndex) modeOf(id int32) (brokerMode, Awaits) {
+// cordonStateOf returns the cordon state of a broker. With stateUndetermined, it also returns what the removal is waiting for.
+func (index brokerIndex) cordonStateOf(id int32) (cordonState, Awaits) {
 	if !index.registrationKnown {
-		return modeInconclusive, AwaitsRegistration
+		return stateUndetermined, AwaitsRegistration
 	}
 	if b, ok := index.registered[id]; !ok || b.Fenced {
-		return modeFenced, ""
+		return stateFenced, ""
 	}
-	_, answered := index.logDirs[id].Get()
+	_, answered := index.logDirs[id].Get() // a broker reports its cordon in its DescribeLogDirs response
 	isCordoned, _ := index.isCordoned(id)
 	switch {
 	case isCordoned:
 		// A broker reports a cordon only if the metadata version supports cordons, so the report is enough even if the
 		// features could not be observed.
-		return modeCordoned, ""
+		return stateCordoned, ""
 	case !index.cordonSupportKnown:
-		return modeInconclusive, AwaitsFeatures
+		return stateUndetermined, AwaitsFeatures
 	case !index.supportsCordons:
-		return modeCordonUnsupported, ""
+		return stateCordonUnsupported, ""
 	case answered:
-		return modeInconclusive, AwaitsCordon
+		return stateUndetermined, AwaitsCordon
 	}
-	return modeInconclusive, AwaitsAnswer
+	return stateUndetermined, AwaitsAnswer
 }
 
 // logCount returns the number of partition logs that a broker reports, including future logs (copies that are moving between

@@ -18,11 +18,11 @@ const (
 
 // confirmationInterval returns the time that must pass between the two observations that prove a broker empty. By default,
 // it is shorter for a cordoned broker, which cannot get new replicas.
-func (in Input) confirmationInterval(mode brokerMode) time.Duration {
+func (in Input) confirmationInterval(state cordonState) time.Duration {
 	switch {
-	case mode == modeCordoned && in.Interval > 0:
+	case state == stateCordoned && in.Interval > 0:
 		return in.Interval
-	case mode == modeCordoned:
+	case state == stateCordoned:
 		return DefaultInterval
 	case in.UncordonedInterval > 0:
 		return in.UncordonedInterval
@@ -32,11 +32,11 @@ func (in Input) confirmationInterval(mode brokerMode) time.Duration {
 
 // brokerHistory summarizes the earlier observations of one broker.
 type brokerHistory struct {
-	observedAt  time.Time  // when the broker was last observed
-	mode        brokerMode // whether the broker was then cordoned, unable to be cordoned, or fenced
-	modeSince   time.Time  // when the broker was first observed in its current mode
-	emptySince  time.Time  // the first observation that found the broker empty and counts as evidence, or zero
-	hasReplicas bool       // the broker had replicas when the partitions were last observed
+	observedAt  time.Time   // when the broker was last observed
+	state       cordonState // whether the broker was then cordoned, unable to be cordoned, fenced, or undetermined
+	stateSince  time.Time   // when the broker was first observed in its current state
+	emptySince  time.Time   // the first observation that found the broker empty and counts as evidence, or zero
+	hasReplicas bool        // the broker had replicas when the partitions were last observed
 }
 
 // afterObservation returns the history after a new observation. The caller sets emptySince and updates hasReplicas.
@@ -44,13 +44,13 @@ type brokerHistory struct {
 // isContinuous reports whether the earlier observations still count toward proving the broker empty. It is false in two
 // cases:
 //
-//   - The mode has changed, or is inconclusive.
+//   - The cordon state has changed, or is undetermined because data is missing or the cordon has not taken effect yet.
 //   - The new observation is older than the previous observation. The clock has then jumped, and no interval can be trusted.
-func (h brokerHistory) afterObservation(at time.Time, mode brokerMode) (updated brokerHistory, isContinuous bool) {
-	isContinuous = h.mode == mode && mode != modeInconclusive && !at.Before(h.observedAt)
-	updated = brokerHistory{observedAt: at, mode: mode, modeSince: at, hasReplicas: h.hasReplicas}
+func (h brokerHistory) afterObservation(at time.Time, state cordonState) (updated brokerHistory, isContinuous bool) {
+	isContinuous = h.state == state && state != stateUndetermined && !at.Before(h.observedAt)
+	updated = brokerHistory{observedAt: at, state: state, stateSince: at, hasReplicas: h.hasReplicas}
 	if isContinuous {
-		updated.modeSince = h.modeSince
+		updated.stateSince = h.stateSince
 	}
 	return updated, isContinuous
 }
@@ -58,5 +58,5 @@ func (h brokerHistory) afterObservation(at time.Time, mode brokerMode) (updated 
 // countsAsEvidence reports whether finding the broker empty in the latest observation counts as evidence. The first
 // observation that shows the cordon does not count, because its partitions may have been read before the cordon took effect.
 func (h brokerHistory) countsAsEvidence() bool {
-	return h.mode != modeInconclusive && (h.mode != modeCordoned || h.observedAt.After(h.modeSince))
+	return h.state != stateUndetermined && (h.state != stateCordoned || h.observedAt.After(h.stateSince))
 }

@@ -40,7 +40,7 @@ type BrokerReason struct {
 // If the user has turned the check off (in.Skip), a broker is removed even if it has replicas.
 func FinishRemoval(in Input) Removal {
 	var removal Removal
-	leaving := brokerids.Union(in.Leaving)
+	leaving := brokerids.Union(in.Leaving) // sorted and without duplicates
 	if len(leaving) == 0 {
 		return removal
 	}
@@ -79,7 +79,7 @@ func (in Input) reasonToWait(index brokerIndex, id int32) string {
 		return ""
 	case !in.Observed.Partitions.Known():
 		return fmt.Sprintf("the partitions could not be read (%v)", in.Observed.Partitions.Err())
-	case previous.mode != modeFenced || !previous.observedAt.Before(in.Observed.At):
+	case previous.state != stateFenced || !previous.observedAt.Before(in.Observed.At):
 		return "it has just been fenced; its partitions are checked again"
 	}
 	return ""

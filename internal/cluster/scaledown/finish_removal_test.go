@@ -135,7 +135,7 @@ func TestStoppedBrokerIsUnregisteredOnlyIfItIsStillEmpty(t *testing.T) {
 }
 
 // The evidence that was gathered about a dead broker before its removal was committed still counts afterward.
-func TestDeadBrokerAlreadyConfirmedEmptyIsUnregisteredWithoutASecondWait(t *testing.T) {
+func TestDeadBrokerIsUnregisteredImmediatelyWhenAlreadyProvenEmpty(t *testing.T) {
 	t.Parallel()
 	in := input(removing(3), dead(3))
 	in.Memory = scaledown.Decide(in).Memory
@@ -153,7 +153,7 @@ func TestDeadBrokerAlreadyConfirmedEmptyIsUnregisteredWithoutASecondWait(t *test
 }
 
 // A broker is never unregistered if a replica arrives on it, even just before the last observation.
-func TestBrokerThatGetsAReplicaAfterItWasStoppedIsNotUnregistered(t *testing.T) {
+func TestStoppedBrokerStaysRegisteredWhenItGetsAReplica(t *testing.T) {
 	t.Parallel()
 	var memory scaledown.Evidence
 	for i, see := range []change{noPod(3), dead(3), both(dead(3), holds(3))} {

@@ -147,7 +147,7 @@ func check(t *testing.T, all []glance) int {
 	return released
 }
 
-func TestBrokerIsRemovedExactlyWhenObservationsProveItEmpty(t *testing.T) {
+func TestBrokerIsRemovedIfAndOnlyIfProvenEmpty(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	released := 0
@@ -180,7 +180,7 @@ func FuzzDecide(f *testing.F) {
 }
 
 // The evidence about a broker does not depend on the other brokers that are being removed.
-func TestEachBrokerIsConfirmedEmptyIndependentlyOfOtherBrokers(t *testing.T) {
+func TestBrokerCountsAsEmptyEvenIfAnotherBrokerHasReplicas(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	var alone, together scaledown.Evidence

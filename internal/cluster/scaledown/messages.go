@@ -68,15 +68,15 @@ var adviceByCause = []struct {
 }
 
 // describeHeldBroker explains why the removal of one broker is held back.
-func (in Input) describeHeldBroker(h Held, obs brokerObservation, mode brokerMode) string {
+func (in Input) describeHeldBroker(h Held, obs brokerObservation, state cordonState) string {
 	subject := "broker " + strconv.Itoa(int(h.ID))
 	if h.LosesRole {
 		subject += " (which becomes a controller only)"
 	}
-	return subject + " " + in.explainWait(h, obs, mode)
+	return subject + " " + in.explainWait(h, obs, state)
 }
 
-func (in Input) explainWait(h Held, obs brokerObservation, mode brokerMode) string {
+func (in Input) explainWait(h Held, obs brokerObservation, state cordonState) string {
 	switch h.Awaits {
 	case AwaitsDrain:
 		return describeReplicas(h, obs.count.example)
@@ -93,7 +93,7 @@ func (in Input) explainWait(h Held, obs brokerObservation, mode brokerMode) stri
 	case AwaitsAnswer:
 		return in.describeNoAnswer(obs)
 	case AwaitsConfirmation:
-		return fmt.Sprintf("is empty%s, which is checked again at %s", explainMissingCordon(mode), formatTime(h.Until))
+		return fmt.Sprintf("is empty%s, which is checked again at %s", explainMissingCordon(state), formatTime(h.Until))
 	}
 	return string(h.Awaits)
 }
@@ -127,11 +127,11 @@ func (in Input) describeNoAnswer(obs brokerObservation) string {
 }
 
 // explainMissingCordon explains why a broker counts as empty without a cordon. It returns "" for a cordoned broker.
-func explainMissingCordon(mode brokerMode) string {
-	switch mode {
-	case modeCordonUnsupported:
+func explainMissingCordon(state cordonState) string {
+	switch state {
+	case stateCordonUnsupported:
 		return " (this Kafka, or its metadata version, cannot cordon it)"
-	case modeFenced:
+	case stateFenced:
 		return " (it is fenced or not registered)"
 	}
 	return ""

@@ -51,7 +51,7 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	}
 	index := in.indexBrokers()
 	d.Memory.brokers = make(map[int32]brokerHistory, len(d.Cordon))
-	d.RequeueAfter = in.confirmationInterval(modeCordoned)
+	d.RequeueAfter = in.confirmationInterval(stateCordoned)
 	needsDrain := false
 	for _, id := range d.Cordon {
 		obs := brokerObservation{id: id, at: in.Observed.At, partitionsKnown: d.Observed, count: counts[id], index: index}
@@ -189,9 +189,10 @@ type brokerObservation struct {
 // wait, or nil if the broker may be removed. If the removal is already committed (isUncommitted is false), only the history
 // is updated.
 func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory, *Held) {
-	mode, awaits := obs.index.modeOf(obs.id)
+	// The state says whether the broker is cordoned, cannot be cordoned, or is fenced. If that is undetermined, awaits says why.
+	state, awaits := obs.index.cordonStateOf(obs.id)
 	previous := in.Memory.brokers[obs.id]
-	history, isContinuous := previous.afterObservation(obs.at, mode)
+	history, isContinuous := previous.afterObservation(obs.at, state)
 	if obs.partitionsKnown {
 		history.hasReplicas = !obs.count.isEmpty()
 	}
@@ -209,20 +210,20 @@ func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory
 		held.Awaits = AwaitsDrain
 	case obs.index.logCount(obs.id) > 0:
 		held.Awaits = AwaitsLogs
-	case mode == modeInconclusive: // held.Awaits already says why
+	case state == stateUndetermined: // held.Awaits already says why
 	case history.countsAsEvidence():
 		history.emptySince = obs.at
 		if isContinuous && !previous.emptySince.IsZero() {
 			history.emptySince = previous.emptySince
 		}
-		held.Until = history.emptySince.Add(in.confirmationInterval(mode))
+		held.Until = history.emptySince.Add(in.confirmationInterval(state))
 		if !obs.at.Before(held.Until) {
 			return history, nil
 		}
 		held.Awaits = AwaitsConfirmation
 	default: // the cordon has only just appeared, so this observation does not count
-		held.Awaits, held.Until = AwaitsConfirmation, obs.at.Add(in.confirmationInterval(mode))
+		held.Awaits, held.Until = AwaitsConfirmation, obs.at.Add(in.confirmationInterval(state))
 	}
-	held.Message = in.describeHeldBroker(*held, obs, mode)
+	held.Message = in.describeHeldBroker(*held, obs, state)
 	return history, held
 }

@@ -340,7 +340,7 @@ func TestBrokersBeingRemovedAreCordonedAndDrainedIfAnyHasReplicas(t *testing.T) 
 	}
 }
 
-func TestScaleDownIsRequeuedWhenAnEmptyBrokerIsDueForItsSecondCheck(t *testing.T) {
+func TestScaleDownIsRequeuedToVerifyThatABrokerStaysEmpty(t *testing.T) {
 	t.Parallel()
 	in := input(cordoned(3), removing(3))
 	for _, tc := range []struct{ at, want time.Duration }{

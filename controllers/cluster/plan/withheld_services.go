@@ -17,7 +17,8 @@ import (
 
 // Reasons of warnings about the Services of external listeners.
 const (
-	reasonLoadBalancerHeld        = "LoadBalancerHeld"
+	// reasonServiceWithheld reports withheld Services.
+	reasonServiceWithheld         = "LoadBalancerHeld"
 	reasonListenerEntryUnused     = "ListenerEntryUnused"
 	reasonServiceTemplateConflict = "ServiceTemplateConflict"
 )
@@ -35,16 +36,16 @@ type externalServices struct {
 	// listenersOverridingTemplate names the listeners whose own value wins if a Service template sets the same annotation or
 	// label.
 	listenersOverridingTemplate []string
-	// templateWins is true for the names of the Services on which the template's value wins such a conflict.
-	templateWins map[string]bool
-	// precedences records the winner of each such conflict, in entries such as "outside=listener". They are stored in the
-	// annotation apiv1.AnnotationPrecedence of the headless Service.
+	// templateOverridesListener is true for the names of the Services on which the template's value wins such a conflict.
+	templateOverridesListener map[string]bool
+	// precedences records the winner of each such conflict as "NAME=listener" or "NAME=template", where NAME is the listener's
+	// name. The entries are stored in the annotation apiv1.AnnotationPrecedence of the headless Service.
 	precedences []string
 }
 
 // decideExternalServices sets p.services, and adds warnings about the listeners' configuration.
 func (p *Plan) decideExternalServices(s *State) {
-	p.services = externalServices{keptAnnotations: map[string][]string{}, templateWins: map[string]bool{}}
+	p.services = externalServices{keptAnnotations: map[string][]string{}, templateOverridesListener: map[string]bool{}}
 	var brokers []brokerpod.Broker
 	for _, n := range p.layout.pools {
 		if n.broker || n.wasBroker {
@@ -117,7 +118,9 @@ func (p *Plan) withholdLoadBalancers(s *State, l apiv1.KafkaListener, brokers []
 		}
 	}
 	if ids, keys := review.MissingOf(func(id int32) bool { return isWithheld[id] }); len(ids) > 0 {
-		p.warn(reasonLoadBalancerHeld, "listener %s: no load balancer is created for %s, because it might be public without the %s that other brokers have. "+
+		// A broker that is meant to be public needs the annotation too: in its entry in configuration.brokers, with a value such as
+		// "false".
+		p.warn(reasonServiceWithheld, "listener %s: no load balancer is created for %s, because it might be public without the %s that other brokers have. "+
 			`Give each such broker an entry in configuration.brokers with all its annotations. If a broker should differ from the others, set another value there, such as "false"`,
 			l.Name, words.Brokers(ids, words.Few), words.Named("annotation", keys, words.Few))
 	}
@@ -155,12 +158,13 @@ func (p *Plan) listenersWithWithheldService(n nodepool.Node) (indexes []int) {
 //     a copy of the Kafka with the listener disabled. Either way, the broker can still be restarted for other changes.
 func (p *Plan) decideAddresses(s *State, n *Node) *apiv1.Kafka {
 	listenerIndexes := p.listenersWithWithheldService(n.Node)
-	if n.awaitsWithheldService = len(listenerIndexes) > 0 && slices.Contains(p.services.blockedBrokers, n.ID); n.awaitsWithheldService {
-		n.missingAddress = "its load balancer, see " + reasonLoadBalancerHeld
+	if n.isBlockedByUnsafeService = len(listenerIndexes) > 0 && slices.Contains(p.services.blockedBrokers, n.ID); n.isBlockedByUnsafeService {
+		// The text completes the sentence "it waits for ..." in the Ready condition.
+		n.podWaitsFor = "its load balancer, see " + reasonServiceWithheld
 		return p.kafka
 	}
 	if len(listenerIndexes) == 0 {
-		n.advertisedAddresses, n.missingAddress = p.advertisedAddresses(s, n.Node)
+		n.advertisedAddresses, n.podWaitsFor = p.advertisedAddresses(s, n.Node)
 		return p.kafka
 	}
 	// First get the addresses on the other listeners, from a copy of the plan in which the affected listeners are disabled.
@@ -169,7 +173,7 @@ func (p *Plan) decideAddresses(s *State, n *Node) *apiv1.Kafka {
 	for _, i := range listenerIndexes {
 		disableListener(&reducedPlan.kafka.Spec.Kafka.Listeners[i])
 	}
-	n.advertisedAddresses, n.missingAddress = reducedPlan.advertisedAddresses(s, n.Node)
+	n.advertisedAddresses, n.podWaitsFor = reducedPlan.advertisedAddresses(s, n.Node)
 	configs := s.configsOf(n.Pod)
 	for _, i := range listenerIndexes {
 		l := &kafka.Spec.Kafka.Listeners[i]
