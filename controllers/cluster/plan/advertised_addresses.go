@@ -256,7 +256,8 @@ func (p *Plan) describeOutdatedAddresses(s *State) string {
 	add(automatic, "Sluice restarts a broker when its new address has lasted for two minutes and its pod is ready")
 	add(ephemeral, "Sluice does not restart it, because the cluster's metadata would be lost with its pod")
 	add(wrongFamily, "give the Kubernetes node an address of that family, or set advertisedHostTemplate")
-	add(manual, "Sluice restarts no broker for a difference from before its own upgrade, or for an address that a Kubernetes node has lost. "+
+	add(manual, "Sluice does not restart a broker if the address changed before Sluice was upgraded, or if the broker's Kubernetes node "+
+		"has no address of the same type left, such as an ExternalIP. "+
 		"For a safe restart with the new address, run: "+words.Kubectl("annotate", "pod", pods, s.Kafka.Namespace, apiv1.AnnotationManualRollingUpdate+"=true"))
 	return strings.Join(messages, "; ")
 }

@@ -54,7 +54,7 @@ const (
 func (w issuerWait) String() string {
 	return [...]string{
 		certificateNotIssued:     "it is created when the certificates are issued",
-		certificateNotVerifiable: "it is created when a CA that clients get verifies the certificates of your issuer",
+		certificateNotVerifiable: "it is not created until clients can verify your issuer's certificates: see the InvalidIssuer warning",
 	}[w]
 }
 
@@ -165,7 +165,7 @@ func (p *Plan) certificateChanges(s *State) ([]Change, error) {
 		}
 	}
 	for _, secret := range p.Certificates.Owned {
-		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it has no owner, and would outlive this Kafka"})
+		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it needs this Kafka as its owner, or it would outlive this Kafka"})
 	}
 	for _, secret := range p.Certificates.Released {
 		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it has the user's own CA, which outlives this Kafka"})

@@ -30,7 +30,7 @@ var (
 	// ErrClusterIDLost means that the cluster must wait until one of its running Kafka nodes reports the ID.
 	ErrClusterIDLost = errors.New("the cluster's ID is not known")
 	// ErrKeptDisks means that the cluster must wait until a user decides what happens to the old disks.
-	ErrKeptDisks = errors.New("disks of an earlier cluster exist, and no node is started that could harm their data")
+	ErrKeptDisks = errors.New("the cluster is not started, because that could harm the data on the disks of an earlier cluster")
 )
 
 // clusterIDFor returns the ID for a new cluster. It is derived from the UID of the Kafka resource, so a cluster with any other
@@ -124,13 +124,14 @@ func (s *State) recordedClusterID() (string, error) {
 		for _, id := range ids {
 			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(objectsByID[id], words.Few), id))
 		}
-		return "", fmt.Errorf("%w: they belong to several Kafka clusters: %s. Delete the claims of all but one, or of all for a new, empty cluster: %s",
+		return "", fmt.Errorf("%w: they belong to several Kafka clusters: %s. Keep the PVCs of one cluster and delete the others. "+
+			"To start a new, empty cluster instead, delete all PVCs: %s",
 			ErrKeptDisks, strings.Join(clusters, "; "), s.deletePVCsCommand())
 	case len(ids) == 1 && !isClusterID(ids[0]):
 		return "", fmt.Errorf("%w: %s has the annotation %s: %q, which is not the ID of a Kafka cluster. Set it to the cluster.id in meta.properties on the disk",
 			ErrKeptDisks, words.List(objectsByID[ids[0]], words.Few), apiv1.AnnotationClusterID, ids[0])
 	case len(ids) == 0 && len(s.Claims) > 0 && len(s.Pods) == 0:
-		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the claims with %s=ID, which is the cluster.id in meta.properties "+
+		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the PVCs with %s=ID, which is the cluster.id in meta.properties "+
 			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deletePVCsCommand())
 	}
 	return strings.Join(ids, ""), nil

@@ -140,9 +140,9 @@ func (n *poolNodes) explainControllerRefusal() string {
 		return fmt.Sprintf("KafkaNodePool %s would add controllers, and %s: remove %s from its spec.roles, or delete the pool",
 			n.pool.Name, cannotChange, apiv1.RoleController)
 	case n.pool.DeletionTimestamp != nil:
-		// Kubernetes cannot cancel a deletion, so the only way back is to let the deletion finish and create the pool again.
 		return fmt.Sprintf("KafkaNodePool %s is being deleted and has controllers, without which the cluster is lost, so its nodes stay. "+
-			"To keep the cluster, remove the finalizer %s from the pool and apply the pool again; to remove the cluster, delete the Kafka",
+			"Kubernetes cannot cancel a deletion, so to keep the cluster, let the deletion finish: remove the finalizer %s from the pool, "+
+			"then apply the pool again. To remove the cluster, delete the Kafka",
 			n.pool.Name, apiv1.FinalizerNodePool)
 	case !n.controller:
 		return fmt.Sprintf("KafkaNodePool %s would remove controllers, and %s: add %s to its spec.roles again",

@@ -131,8 +131,9 @@ func (p *Plan) describeVolumesAddedBack() string {
 	if len(pods) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("these PersistentVolumeClaims date from before their volume was removed: %s. Kafka does not start with two copies of a partition, "+
-		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id",
+	return fmt.Sprintf("a volume was removed and then added back, and these PersistentVolumeClaims still have its old data: %s. "+
+		"The brokers may have recreated that data on other disks, and Kafka does not start with two copies of a partition, "+
+		"so these pods are not changed: %s. To start with an empty volume, delete the PVCs or give the volume another id",
 		words.List(pvcs, words.Few), words.List(pods, words.Few))
 }
 
@@ -186,7 +187,7 @@ func (p *Plan) describePVCsOfOtherClusters(s *State) string {
 		return ""
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were kept from another Kafka cluster, and Kafka does not start on their disks: %s. "+
-		"Delete each of them with its pod for an empty disk", words.List(names, words.Few))
+		"To get empty disks, delete each of these PVCs and its pod", words.List(names, words.Few))
 }
 
 // removedVolumesWithReplicas describes the volumes that were removed from a broker's pool but may still hold replicas. A
@@ -269,7 +270,7 @@ func (p *Plan) describeRemovedVolumesWithReplicas(s *State, observation observed
 	if len(volumes) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("node pools no longer list volumes that hold replicas, which would be lost: %s. These brokers keep their volumes and are not restarted. "+
+	return fmt.Sprintf("these volumes were removed from their node pools, but hold replicas that would be lost: %s. These brokers keep their volumes and are not restarted. "+
 		"Put the volumes back, and empty them first with a KafkaRebalance of mode %s. To lose the replicas, annotate the Kafka with %s: \"true\"",
 		words.List(volumes, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
@@ -296,7 +297,7 @@ func (p *Plan) annotateRemovedVolumes(s *State) []Change {
 			}
 			changed := pvc.DeepCopy()
 			metav1.SetMetaDataAnnotation(&changed.ObjectMeta, apiv1.AnnotationVolumeRemoved, strconv.FormatBool(removed))
-			changes = append(changes, Change{Verb: Patch, Object: changed, Live: pvc, Reason: "its volume is removed from the node, or no longer removed"})
+			changes = append(changes, Change{Verb: Patch, Object: changed, Live: pvc, Reason: "the annotation that says whether its volume was removed is outdated"})
 		}
 	}
 	return changes

@@ -52,7 +52,7 @@ func (p *Plan) pdbChangesForSpec(s *State, spec policyv1.PodDisruptionBudgetSpec
 		if livePDB == nil || equality.Semantic.DeepEqual(livePDB.Spec, spec) {
 			return nil, nil
 		}
-		return []Change{pdbSpecChange(livePDB, spec, "other pods may be evicted")}, nil
+		return []Change{pdbSpecChange(livePDB, spec, "the set of pods that may be evicted has changed")}, nil
 	}
 	pdb, err := brokerpod.DisruptionBudget(s.Kafka, pods)
 	if err != nil {
@@ -63,7 +63,7 @@ func (p *Plan) pdbChangesForSpec(s *State, spec policyv1.PodDisruptionBudgetSpec
 		return nil, err
 	}
 	if len(changes) == 0 && !equality.Semantic.DeepEqual(livePDB.Spec, spec) {
-		changes = []Change{{Verb: Apply, Object: pdb, Live: livePDB, Reason: "other pods may be evicted"}}
+		changes = []Change{{Verb: Apply, Object: pdb, Live: livePDB, Reason: "the set of pods that may be evicted has changed"}}
 	}
 	return changes, nil
 }

@@ -82,7 +82,8 @@ func (p *Plan) describeMissingReplicas(brokers []int32) (text string) {
 		}
 	}
 	if len(pods) > 0 {
-		text = fmt.Sprintf(". The missing replicas are on %s: if this lasts, read the Events and the log there, and keep the disks", words.Named("pod", pods, words.Few))
+		text = fmt.Sprintf(". The missing replicas are on %s: if this lasts, read the Events and the log there. "+
+			"Do not delete the PVCs, which may hold the only copy of some records", words.Named("pod", pods, words.Few))
 	}
 	if len(removed) > 0 {
 		text += fmt.Sprintf(". No node pool has %s any more: annotate a pool with %s: \"[%s]\" and scale it up. Without their old disks, partitions that have no other replica come back empty",
@@ -101,7 +102,7 @@ func (p *Plan) describeFullDisks(disks []health.Disk) string {
 		names = append(names, name)
 	}
 	return fmt.Sprintf("these disks are nearly full: %s. A broker stops when its last disk is full. Raise the size of the volume in the KafkaNodePool, "+
-		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\"", words.List(names, words.Few), apiv1.AnnotationRelieve)
+		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\", which is the disk usage to get below", words.List(names, words.Few), apiv1.AnnotationRelieve)
 }
 
 // DescribeEmptyDisks says which data a broker has lost because it starts with an empty disk. created has the objects that were

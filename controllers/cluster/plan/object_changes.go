@@ -176,7 +176,7 @@ func (n *Node) pvcChanges(s *State) []Change {
 		pvc := s.Claims[desired.Name]
 		if pvc == nil {
 			mounted := slices.ContainsFunc(s.lastObjectsOf(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
-			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim", WasMounted: mounted})
+			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no PVC", WasMounted: mounted})
 		} else if resized, why := brokerpod.ClaimChange(pvc, desired); resized != nil {
 			changes = append(changes, Change{Verb: Patch, Object: resized, Live: pvc, Reason: strings.Join(why, ", ")})
 		}

@@ -185,7 +185,8 @@ func remedyFor(n Node, pod *corev1.Pod, log string) string {
 	case strings.Contains(log, "log dirs in") && strings.Contains(log, "have failed"):
 		return "see whether " + describeFullDisk(n, log) + " is full, and raise its size in spec.storage of KafkaNodePool " + n.Pool
 	case tooFew:
-		return fmt.Sprintf("its pod has ndots %s, and on Alpine Linux nodes find each other only with %d or more: "+
+		return fmt.Sprintf("its pod has ndots %s, but with an image based on Alpine Linux, Kafka nodes resolve each other's names "+
+			"only with ndots %d or more: "+
 			"change template.pod.dnsConfig, or the policy that sets it", ndots, brokerpod.LeastNdots)
 	case strings.Contains(log, "UnknownHostException"):
 		return "check the DNS of its pod"

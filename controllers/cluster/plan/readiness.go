@@ -45,10 +45,10 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
 		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
 	}
-	// Sluice withholds (does not create) a Service that might be public by mistake. A warning with the same reason has the fix.
 	if len(p.services.withheld) > 0 {
 		return conditions.Unready(reasonServiceWithheld,
-			"clients cannot connect through these Services, which are held back: "+words.List(p.services.withheld, words.Few)), true
+			"clients cannot connect, because Sluice does not create these Services, which might be public by mistake: "+
+				words.List(p.services.withheld, words.Few)+". The warning with the same reason says what to do"), true
 	}
 	if len(p.addressAndCertificateWaits) > 0 {
 		return conditions.Unready(ReasonAddressPending, words.List(p.addressAndCertificateWaits, words.Few)), p.addressOverdue
@@ -112,7 +112,7 @@ func (p *Plan) describeOutstandingChanges(s *State, observation observed.Cluster
 		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.Few))
 	}
 	if pools := p.layout.poolsAwaitingIDs; len(pools) > 0 {
-		all = append(all, "these node pools wait for new nodes: "+words.List(pools, words.Few))
+		all = append(all, "these node pools get new Kafka nodes once a broker reports which node IDs are free: "+words.List(pools, words.Few))
 	}
 	if configs := p.pendingConfigs; len(configs) > 0 {
 		all = append(all, "these options have yet to be changed: "+words.List(configs, words.Few))

@@ -23,8 +23,8 @@ func (c *cluster) checkController(n Node) *Wait {
 		otherVoters--
 	}
 	if have, need := c.quorum.CaughtUpWithout(n.ID), min(c.quorum.Majority(), otherVoters); have < need {
-		return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up where %d have to be; "+
-			"bring the others back, or, %s", n.ID, words.Count(have, "controller"), need, manualRestartAdvice(n.Pod))}
+		return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up, but the quorum needs %d; "+
+			"bring the other controllers back; %s", n.ID, words.Count(have, "controller"), need, manualRestartAdvice(n.Pod))}
 	}
 	return nil
 }

@@ -38,7 +38,8 @@ func (c *cluster) blockedByUnknownMinISR(n Node, partitions partitionSample) *Wa
 	if err := c.in.MinInSync.Err(); err != nil {
 		reason = err.Error()
 	}
-	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in sync for %s whose min.insync.replicas could not be read (%s)",
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("stopping node %d may be unsafe: it is in the ISR of %s whose min.insync.replicas "+
+		"could not be read (%s)",
 		n.ID, partitions.format(), reason)}
 }
 

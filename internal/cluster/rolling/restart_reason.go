@@ -12,7 +12,7 @@ func (c *cluster) describeRestart(n Node) string {
 		return reason + "; the node is down anyway"
 	}
 	if partitions := c.restartImpacts[n.ID].noSpareReplica; c.brokerState(n) == stateServing && partitions.count > 0 {
-		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because they do not have more replicas than that",
+		reason += fmt.Sprintf("; meanwhile %s will be below min.insync.replicas, because the replication factor leaves no spare replica",
 			partitions.format())
 	}
 	if c.controllerState(n) == stateServing && c.controllerCount == 1 {

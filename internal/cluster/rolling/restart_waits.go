@@ -196,7 +196,7 @@ func (c *cluster) blockedByUnknownNodeState(n Node) *Wait {
 }
 
 func (c *cluster) blockedByFailedRead(n Node, subject string, err error) *Wait {
-	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s",
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is serving as a broker or controller, and %s could not be read (%v); %s",
 		n.ID, subject, err, c.restartAdvice(n))}
 }
 

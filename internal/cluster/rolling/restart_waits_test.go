@@ -47,14 +47,14 @@ func TestDelayedRestartSaysWhatItIsWaitingFor(t *testing.T) {
 		},
 		"quorum": {
 			separate(old(0), voters(1, 0, 1, 9), lagging(9, time.Minute)), 0,
-			"without node 0 only 1 controller would be caught up where 2 have to be; bring the others back, or, to restart it anyway, annotate pod c-pool-0 with strimzi.io/manual-rolling-update=true, then delete it",
+			"without node 0 only 1 controller would be caught up, but the quorum needs 2; bring the other controllers back; to restart it anyway, annotate pod c-pool-0 with strimzi.io/manual-rolling-update=true, then delete it",
 		},
-		"partitions unseen": {separate(old(3), unobservedPartitions), 3, "node 3 is in use, and the partitions could not be read (" + io + "); to restart it anyway, annotate pod c-pool-3 with strimzi.io/manual-rolling-update=true, then delete it"},
-		"quorum unseen":     {separate(old(0), unobservedQuorum), 0, "node 0 is in use, and the quorum of the controllers could not be read (" + io + "); to restart it anyway, annotate pod c-pool-0 with strimzi.io/manual-rolling-update=true, then delete it"},
-		"minimum unseen":    {separate(old(3), unobservedMinimums), 3, "node 3 is in sync for 1 partition (orders-0) whose min.insync.replicas could not be read (" + io + ")"},
+		"partitions unseen": {separate(old(3), unobservedPartitions), 3, "node 3 is serving as a broker or controller, and the partitions could not be read (" + io + "); to restart it anyway, annotate pod c-pool-3 with strimzi.io/manual-rolling-update=true, then delete it"},
+		"quorum unseen":     {separate(old(0), unobservedQuorum), 0, "node 0 is serving as a broker or controller, and the quorum of the controllers could not be read (" + io + "); to restart it anyway, annotate pod c-pool-0 with strimzi.io/manual-rolling-update=true, then delete it"},
+		"minimum unseen":    {separate(old(3), unobservedMinimums), 3, "stopping node 3 may be unsafe: it is in the ISR of 1 partition (orders-0) whose min.insync.replicas could not be read (" + io + ")"},
 		"minimum of a new topic": {
 			separate(old(3), part(observed.Partition{Topic: "new", ID: 2, Replicas: ids(3), InSync: ids(3)})), 3,
-			"node 3 is in sync for 1 partition (new-2) whose min.insync.replicas could not be read (their topics are new)",
+			"stopping node 3 may be unsafe: it is in the ISR of 1 partition (new-2) whose min.insync.replicas could not be read (their topics are new)",
 		},
 		"unready, and no broker known": {
 			separate(old(3), state(rolling.Unready, 3), unseen), 3,
@@ -94,10 +94,10 @@ func TestRestartMessageSaysWhyTheNodeRestartsAndWhatIsDisrupted(t *testing.T) {
 		"it is down":      {combined(old(0), down(0)), revision + "; the node is down anyway"},
 		"no spare replica": {
 			combined(old(0), topic("a", 1, ids(0), ids(0)), topic("b", 3, ids(0, 1, 2), ids(0, 1, 2))),
-			revision + "; meanwhile 2 partitions (a-0, b-0) will be below min.insync.replicas, because they do not have more replicas than that",
+			revision + "; meanwhile 2 partitions (a-0, b-0) will be below min.insync.replicas, because the replication factor leaves no spare replica",
 		},
 		"the only node": {
-			single(old(0)), revision + "; meanwhile 1 partition (orders-0) will be below min.insync.replicas, because they do not have more replicas than that" +
+			single(old(0)), revision + "; meanwhile 1 partition (orders-0) will be below min.insync.replicas, because the replication factor leaves no spare replica" +
 				"; it is the only controller, so metadata cannot change until it is back",
 		},
 	} {

@@ -60,11 +60,11 @@ var adviceByCause = []struct {
 	awaits Awaits
 	fix    string
 }{
-	{AwaitsDrain, "To keep the brokers, set the replicas or roles of the pool back. " +
+	{AwaitsDrain, "To keep the brokers, restore spec.replicas or spec.roles of the pool. " +
 		"The annotation strimzi.io/skip-broker-scaledown-check: \"true\" on the Kafka removes brokers together with their replicas."},
 	{AwaitsLogs, "A broker deletes the logs of moved replicas within seconds. If logs stay, the authorizer hides their topics from Sluice: let it describe all topics."},
 	{AwaitsAnswer, "If a broker stays registered without becoming ready, check its pod and its log; once it is stopped, it is fenced and can be removed."},
-	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the broker's answer."},
+	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the error with which the broker refused the cordon."},
 }
 
 // describeHeldBroker explains why the removal of one broker is held back.
@@ -83,7 +83,7 @@ func (in Input) explainWait(h Held, obs brokerObservation, state cordonState) st
 	case AwaitsPartitions:
 		return fmt.Sprintf("may hold replicas: the partitions could not be listed (%v)", in.Observed.Partitions.Err())
 	case AwaitsLogs:
-		return "is in no list of replicas, but reports " + words.Count(obs.index.logCount(obs.id), "log")
+		return "has no replicas assigned, but its disks still hold " + words.Count(obs.index.logCount(obs.id), "partition log")
 	case AwaitsRegistration:
 		return fmt.Sprintf("is empty, but its registration could not be read (%v)", in.Observed.Registration.Err())
 	case AwaitsFeatures:
@@ -93,7 +93,7 @@ func (in Input) explainWait(h Held, obs brokerObservation, state cordonState) st
 	case AwaitsAnswer:
 		return in.describeNoAnswer(obs)
 	case AwaitsConfirmation:
-		return fmt.Sprintf("is empty%s, which is checked again at %s", explainMissingCordon(state), formatTime(h.Until))
+		return fmt.Sprintf("is empty%s and is checked again at %s", explainMissingCordon(state), formatTime(h.Until))
 	}
 	return string(h.Awaits)
 }

@@ -31,9 +31,9 @@ func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 			"broker 3 (which becomes a controller only) holds 2 replicas (1.4 GB) and is the target of 2 reassignments, among them __consumer_offsets-7",
 		},
 		"the cordon":            {input(), "broker 3 is empty, but does not report all its log directories as cordoned yet"},
-		"another check":         {later(cordoned(3)), "broker 3 is empty, which is checked again at 2026-03-01T12:00:08Z"},
-		"another check, fenced": {later(dead(3)), "broker 3 is empty (it is fenced or not registered), which is checked again at 2026-03-01T12:00:30Z"},
-		"another check, older":  {later(level(29)), "broker 3 is empty (this Kafka, or its metadata version, cannot cordon it), which is checked again at 2026-03-01T12:00:30Z"},
+		"another check":         {later(cordoned(3)), "broker 3 is empty and is checked again at 2026-03-01T12:00:08Z"},
+		"another check, fenced": {later(dead(3)), "broker 3 is empty (it is fenced or not registered) and is checked again at 2026-03-01T12:00:30Z"},
+		"another check, older":  {later(level(29)), "broker 3 is empty (this Kafka, or its metadata version, cannot cordon it) and is checked again at 2026-03-01T12:00:30Z"},
 		"no partitions":         {input(unobservedPartitions), "broker 3 may hold replicas: the partitions could not be listed (" + errUnobserved.Error() + ")"},
 		"no registration":       {input(unobservedRegistration), "broker 3 is empty, but its registration could not be read (" + errUnobserved.Error() + ")"},
 		"no features":           {input(unobservedFeatures), "broker 3 is empty, but the features of the cluster could not be read (" + errUnobserved.Error() + ")"},
@@ -66,12 +66,12 @@ func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T)
 	}{
 		"drain": {
 			in:       input(holds(3), cordoned(3, 4)),
-			want:     []string{"remove-brokers", "set the replicas or roles of the pool back", `strimzi.io/skip-broker-scaledown-check: "true"`},
+			want:     []string{"remove-brokers", "restore spec.replicas or spec.roles of the pool", `strimzi.io/skip-broker-scaledown-check: "true"`},
 			wantNone: []string{"check its pod", "an event of the Kafka"},
 		},
 		"cordon": {in: input(), want: []string{"an event of the Kafka"}, wantNone: []string{"remove-brokers"}},
 		"answer": {in: input(cordoned(3), silent(4)), want: []string{"check its pod"}, wantNone: []string{"remove-brokers", "an event"}},
-		"wait":   {in: input(cordoned(3, 4)), want: []string{"broker 3 is empty, which is checked again", "broker 4 is empty, which is checked again"}, wantNone: []string{"remove-brokers", "an event"}},
+		"wait":   {in: input(cordoned(3, 4)), want: []string{"broker 3 is empty and is checked again", "broker 4 is empty and is checked again"}, wantNone: []string{"remove-brokers", "an event"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -93,7 +93,7 @@ func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T)
 func TestScaleDownMessageDoesNotSuggestARebalanceIfReplicasMoveAutomatically(t *testing.T) {
 	t.Parallel()
 	message := scaledown.Decide(input(holds(3), cordoned(3, 4))).Message(scaledown.MovesSluice)
-	if strings.Contains(message, "remove-brokers") || !strings.Contains(message, "Sluice moves the replicas") || !strings.Contains(message, "set the replicas or roles of the pool back") {
+	if strings.Contains(message, "remove-brokers") || !strings.Contains(message, "Sluice moves the replicas") || !strings.Contains(message, "restore spec.replicas or spec.roles of the pool") {
 		t.Error(message)
 	}
 }
