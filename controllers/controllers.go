@@ -67,7 +67,8 @@ func Add(mgr ctrl.Manager, opts options.Operator) error {
 	return nil
 }
 
-// listLimitingManager is a manager whose API reader limits the size of lists that select by labels.
+// listLimitingManager is a manager whose API reader limits the size of lists that select by labels. Anyone can give large
+// objects Sluice's labels, and package labelled keeps such objects from filling the operator's memory.
 type listLimitingManager struct{ ctrl.Manager }
 
 // GetAPIReader implements ctrl.Manager.
@@ -96,14 +97,20 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 	if topicOpts.Clusters, err = externalClusters(opts); err != nil {
 		return err
 	}
-	topicOpts.Kafkas = true
+	topicOpts.Kafkas = true // also manage the topics of clusters that have a Kafka resource
+	// RunsClusters lets the topic controller read the client certificates for the clusters that this process runs. That is
+	// possible only if the operator is permitted to manage certificates.
 	topicOpts.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
 	topicOpts.Namespaced = opts.Namespaced()
 	topicOpts.Debug = opts.Serving.EnableDebug
 	engineOptions := func(c connection.Cluster) replicationfactor.Options {
-		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)}
+		// A "move" is a reassignment. MoveRecord returns the store in which ongoing reassignments are saved.
+		store := connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)
+		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: store}
 		if c.Kafka != nil {
 			options.LeftBehind = incompleteCleanupReporter(mgr, *c.Kafka)
+			// MoveLimits returns a function that reads the restrictions on reassignments, such as brokers that must get no
+			// replicas.
 			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
 			options.CruiseControl = func(location cruisecontrol.Location) ccexecutor.CruiseControl {
 				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, location)
@@ -156,9 +163,9 @@ func topicOptions(opts options.Topics) (topic.Options, error) {
 	}, nil
 }
 
-// topicClientFactory returns a function that creates the topic controller's clients for one Kafka cluster: an admin client, and
-// an "engine", which is the component that changes replication factors. engineOptions configures the engine. If a cluster's
-// NoEngine field is set, its replication factors cannot be changed, and it gets no engine.
+// topicClientFactory returns a function that creates the topic controller's clients for one Kafka cluster: an admin client,
+// and an "engine", which is the component that changes replication factors. engineOptions configures the engine. A cluster
+// whose replication factors cannot be changed gets no engine, and its NoEngine field has the message that says why.
 //
 // An empty clientID selects the default client ID.
 func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string,
@@ -179,7 +186,7 @@ func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID 
 			return connection.Clients{}, err
 		}
 		clients := connection.Clients{Admin: client}
-		if c.NoEngine == "" {
+		if hasEngine := c.NoEngine == ""; hasEngine {
 			options := engineOptions(c)
 			options.Stalled = topicMetrics.StalledObserver(c.ID())
 			clients.Engine = replicationfactor.New(client, options)
@@ -211,13 +218,17 @@ func addClusterController(mgr ctrl.Manager, opts options.Operator, _ *moves.Lock
 		NoNetworkPolicy:     !opts.Clusters.NetworkPolicy,
 		Certificates:        opts.Clusters.Certificates,
 
-		ResyncInterval:     opts.Clusters.ResyncInterval,
+		ResyncInterval: opts.Clusters.ResyncInterval,
+		// EmptyFor is how long a cordoned broker must have had no replicas before a scale-down removes it, and
+		// EmptyForUncordoned is that duration for a broker that cannot be cordoned. SettleTime is how long a new pod must have
+		// had its IP address before the next pod is stopped.
 		EmptyFor:           opts.Clusters.EmptyFor,
 		EmptyForUncordoned: opts.Clusters.EmptyForUncordoned,
 		SettleTime:         opts.Clusters.SettleTime,
 		Workers:            opts.Clusters.Workers,
-		NobodyMoves:        !slices.Contains(opts.Controllers, options.ControllerRebalance),
-		Metrics:            clusterMetrics,
+		// Without the rebalance controller, no controller moves replicas when a cluster is scaled.
+		NobodyMoves: !slices.Contains(opts.Controllers, options.ControllerRebalance),
+		Metrics:     clusterMetrics,
 	}, dial)
 }
 
@@ -247,6 +258,7 @@ func addRebalanceController(mgr ctrl.Manager, opts options.Operator, locks *move
 	cruiseControl := func(kafkaName types.NamespacedName, location cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), kafkaName, location)
 	}
+	// ImbalanceFor is how long traffic must be uneven before partition leaders are moved to balance it.
 	return rebalancer.Add(mgr, rebalancer.Options{
 		CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor,
 		OnlyHealth: !slices.Contains(opts.Controllers, options.ControllerRebalance),
@@ -273,7 +285,7 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 		Name:             opts.ClusterName,
 		Namespaces:       []string{opts.Namespace},
 		BootstrapServers: opts.BootstrapServers,
-		Unlabelled:       true,
+		Unlabelled:       true, // KafkaTopics do not need the label strimzi.io/cluster
 		Login:            readCredentials,
 	}}
 	if opts.CruiseControl.URL == "" {

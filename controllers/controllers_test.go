@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestOperatorFlagsForFinalizersAndConfigReviewArePassedToTheTopicController(t *testing.T) {
+func TestTopicControllerReceivesTheFlagsForFinalizersAndTheBrokerConfigCheck(t *testing.T) {
 	// The global registry accepts each metric only once.
 	shared := metrics.Registry
 	t.Cleanup(func() { metrics.Registry = shared })

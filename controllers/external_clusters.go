@@ -13,13 +13,18 @@ import (
 func externalClusters(opts options.Operator) ([]connection.Cluster, error) {
 	clusters := make([]connection.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {
-		alterable, err := c.Alterable()
+		alterableConfigs, err := c.Alterable()
 		if err != nil {
 			return nil, err
 		}
 		cluster := connection.Cluster{
 			Name: c.Name, Namespaces: c.Namespaces, BootstrapServers: c.BootstrapServers,
-			Alterable: alterable, SkipReview: c.SkipClusterConfigReview, Distinct: c.DistinctCluster,
+			// Alterable has the topic configs that Sluice may change.
+			Alterable: alterableConfigs,
+			// SkipReview turns off the warning about brokers that have auto.create.topics.enable=true.
+			SkipReview: c.SkipClusterConfigReview,
+			// Distinct declares that this is a separate cluster, even if another cluster reports the same cluster ID.
+			Distinct: c.DistinctCluster,
 		}
 		if c.ReplicasEngine == "" {
 			// No engine for moving replicas is configured. NoEngine is the message that tells users why replication factors

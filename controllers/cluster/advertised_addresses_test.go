@@ -179,7 +179,7 @@ func TestRestartForANewAdvertisedAddressWaitsWhileAnotherBrokerIsDown(t *testing
 	e.wantHost("c-brokers-1", "192.0.2.2")
 }
 
-func TestMissingFlappingOrReorderedExternalAddressesRestartNoBroker(t *testing.T) {
+func TestBrokerIsNotRestartedWhenItsExternalAddressesFlapOrDisappear(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		for _, ips := range [][]string{{"192.0.2.2"}, {"192.0.2.1"}, {"192.0.2.2"}, {"192.0.2.3"}, nil, {"192.0.2.3"}} {
@@ -228,7 +228,7 @@ func TestKubernetesNodeLosingItsExternalIPCausesAWarningButNoBrokerRestart(t *te
 	e.wantOnlyAdviceToRestart("192.0.2.1")
 }
 
-func TestExternalAddressThatChangedBeforeAnOperatorUpgradeCausesOnlyAWarning(t *testing.T) {
+func TestUpgradedSluiceWarnsInsteadOfRestartingIfAnAdvertisedAddressWasAlreadyStale(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.asLeftByRelease030("192.0.2.1")
@@ -244,7 +244,7 @@ func TestBrokerAdvertisingAnOldAddressIsReportedEvenIfItsConfigMapIsCurrent(t *t
 	e.wantOnlyAdviceToRestart("192.0.2.1")
 }
 
-func TestAPodOfAnEarlierReleaseIsRestartedForAnAddressThatChangesAfterTheUpgrade(t *testing.T) {
+func TestBrokerIsRestartedIfItsExternalAddressChangesAfterSluiceIsUpgraded(t *testing.T) {
 	t.Parallel()
 	forEachExternalType(t, func(_ *testing.T, e exposed) {
 		e.asLeftByRelease030("192.0.2.1")

@@ -27,7 +27,7 @@ func (e *env) opensMetricsPort() bool {
 	return strings.Contains(fmt.Sprint(get[networkingv1.NetworkPolicy](e, brokerpod.NetworkPolicyName("c"))), "9404")
 }
 
-func TestChangedMetricsRulesRestartNodesOnlyIfTheyAreValid(t *testing.T) {
+func TestPodsAreRestartedOnlyWhenTheNewMetricsRulesAreValid(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.addMetrics()

@@ -46,7 +46,7 @@ type openPDB struct {
 	nodes     []rolling.Node
 	clusterID string
 	admin     connection.Admin
-	writer    *objects.Writers
+	writers   *objects.Writers
 }
 
 func (g *pdbGuard) watch(k clusterKey, watchedPDB *openPDB) {
@@ -99,7 +99,10 @@ func (g *pdbGuard) checkAll(ctx context.Context) {
 func (g *pdbGuard) check(ctx context.Context, k clusterKey, watchedPDB *openPDB) error {
 	readCtx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	in := rollingInput(watchedPDB.nodes, connection.Metadata(readCtx, watchedPDB.admin, watchedPDB.clusterID, metadata.Read))
+	// metadata.Read selects the ordinary read, without the extra checks of metadata.ReadConfirmed.
+	kafkaState := connection.Metadata(readCtx, watchedPDB.admin, watchedPDB.clusterID, metadata.Read)
+	// An eviction has to pass the same safety check as a rolling restart, so it is decided from the same input.
+	in := rollingInput(watchedPDB.nodes, kafkaState)
 	evictions := decideEvictions(readCtx, watchedPDB.admin, in)
 	// Leave the PDB alone if any pod may still be evicted, or if the one pod that the PDB exempts may still be evicted.
 	if evictions.Open || evictions.ExemptIsHealthy && evictions.Exempt == watchedPDB.exemptPod || ctx.Err() != nil {
@@ -113,6 +116,7 @@ func (g *pdbGuard) check(ctx context.Context, k clusterKey, watchedPDB *openPDB)
 	}
 	writeCtx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	return watchedPDB.writer.For(nil).Change(writeCtx,
+	// For takes the Kafka resource, which a writer needs only to create objects. The PDB already exists.
+	return watchedPDB.writers.For(nil).Change(writeCtx,
 		plan.CloseBudget(k.Name, watchedPDB.pdb, watchedPDB.podCount, evictions.Message))
 }

@@ -26,6 +26,7 @@ func (r *reconciliation) applyDynamicConfigs(ctx context.Context) error {
 	}
 	var requests []configRequest
 	// One request changes the cluster-wide defaults, and one request per broker changes that broker's own configs.
+	// DefaultChange returns the operations that bring the cluster-wide defaults to their desired values.
 	if ops := r.plan.DefaultChange(r.observed); len(ops) > 0 {
 		requests = append(requests, configRequest{
 			target: "all brokers", brokerID: connection.AllBrokers, ops: toKafkaOps(ops), alter: r.admin.AlterDefaultConfig,
@@ -50,8 +51,9 @@ func (r *reconciliation) applyDynamicConfigs(ctx context.Context) error {
 	for _, result := range results {
 		refusalMessages = append(refusalMessages, result.refusalMessages...)
 		anyAccepted = anyAccepted || result.accepted
+		// Remember the values that Kafka refused, for the plans of later reconciliations.
 		for _, name := range result.refusedNames {
-			r.history.evidence.RefusedOptions[name] = r.plan.DesiredOption(name)
+			r.history.earlierObservations.RefusedOptions[name] = r.plan.DesiredOption(name)
 		}
 		r.requeueSoon = r.requeueSoon || result.requeueSoon
 	}
@@ -59,7 +61,7 @@ func (r *reconciliation) applyDynamicConfigs(ctx context.Context) error {
 	if len(refusalMessages) > 0 {
 		r.warn(plan.ReasonInvalidConfig, "%s", strings.Join(refusalMessages, "; "))
 	}
-	r.recordEventOnce(reasonOptionRefused, strings.Join(refusalMessages, "; "))
+	r.recordEventOnce(reasonBrokerConfigRefused, strings.Join(refusalMessages, "; "))
 	return err
 }
 
@@ -102,7 +104,7 @@ func (r *reconciliation) alterConfigs(ctx context.Context, request configRequest
 	switch {
 	case err == nil:
 		r.history.recentChanges.Add(request.brokerID, r.opts.Clock.Now(), request.ops)
-		r.recordEvent(request.relatedPod, reasonOptionsChanged, "Changed options of %s: %s", request.target, strings.Join(names, ", "))
+		r.recordEvent(request.relatedPod, reasonBrokerConfigsChanged, "Changed options of %s: %s", request.target, strings.Join(names, ", "))
 		return configResult{requeueSoon: true, accepted: true}
 	case errors.Is(err, kafka.ErrUnreachable):
 		return configResult{requeueSoon: true} // it is not an error that a broker is down
@@ -117,7 +119,7 @@ func (r *reconciliation) alterConfigs(ctx context.Context, request configRequest
 		switch {
 		case err == nil:
 			r.history.recentChanges.Add(request.brokerID, r.opts.Clock.Now(), []kafka.ConfigOp{op})
-			r.recordEvent(request.relatedPod, reasonOptionsChanged, "Changed options of %s: %s", request.target, op.Name)
+			r.recordEvent(request.relatedPod, reasonBrokerConfigsChanged, "Changed options of %s: %s", request.target, op.Name)
 			result.requeueSoon, result.accepted = true, true
 		case kafka.IsRetriable(err):
 			result.retriableErr = errors.Join(result.retriableErr,

@@ -73,12 +73,17 @@ func (c *Controller) Start(ctx context.Context) error {
 	namespaced := c.opts.Watched != nil
 	clusterReconciler := &reconciler{
 		opts: c.opts,
+		// In a Reader, Resources reads custom resources such as Kafkas, and Objects reads the pods, PVCs and other objects
+		// that the operator creates. To save memory, ownedCache holds little more than the names and versions of those
+		// objects, and labelled.NewReader fetches their contents from the API server on demand.
 		cached: objects.Reader{Resources: resourceCache, Objects: labelled.NewReader(ownedCache, live), Live: live, Mapper: mapper,
 			Certificates: c.opts.Certificates, Namespaced: namespaced},
 		live:    objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
 		writers: writers, recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
 	}
-	defer clusterReconciler.pdbGuard.start(ctx)()
+	// The guard polls Kafka, and makes a cluster's PodDisruptionBudget (PDB) refuse evictions when a broker fails.
+	stopPDBGuard := clusterReconciler.pdbGuard.start(ctx)
+	defer stopPDBGuard()
 	clusterController, err := controller.NewTypedUnmanaged("cluster", controller.TypedOptions[clusterKey]{
 		Reconciler:              clusterReconciler,
 		MaxConcurrentReconciles: c.opts.Workers,
@@ -145,24 +150,25 @@ type Options struct {
 	Certificates bool
 	// ResyncInterval is how often a cluster is reconciled without any event.
 	ResyncInterval time.Duration
-	// EmptyFor is how long a cordoned broker, which accepts no new replicas, must have had no replicas before a scale-down
-	// removes it.
+	// EmptyFor is the minimum duration for which a broker must have had no replicas before a scale-down removes it. It applies
+	// to a cordoned broker, which accepts no new replicas.
 	EmptyFor time.Duration
-	// EmptyForUncordoned replaces EmptyFor for a broker that cannot be cordoned.
+	// EmptyForUncordoned is that minimum duration for a broker that cannot be cordoned.
 	EmptyForUncordoned time.Duration
 	// SettleTime is how long a new pod must have had its IP address before another pod is stopped, because clients may still
 	// have the old address cached. Zero means no wait.
 	SettleTime time.Duration
 	// Workers is how many clusters are reconciled at a time.
 	Workers int
-	// NobodyMoves is true if the rebalance controller is disabled, so that nothing executes KafkaRebalances and moves replicas.
+	// NobodyMoves means "no controller moves replicas". It is true if the rebalance controller, which executes
+	// KafkaRebalances, is disabled.
 	NobodyMoves bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Cluster
 	// Clock is the source of the time. It defaults to the real clock.
 	Clock clock.Clock
 
-	// platformAssignsUserIDs is set if the platform assigns the user IDs of pods.
+	// platformAssignsUserIDs is set if the platform chooses the Linux user IDs that containers run as, as OpenShift does.
 	platformAssignsUserIDs bool
 }
 
@@ -192,7 +198,8 @@ func setDefault[T int | time.Duration](value *T, def T) {
 func (o Options) planOptions() plan.Options {
 	return plan.Options{
 		OperatorNamespace: o.Namespace, EmptyFor: o.EmptyFor, EmptyForUncordoned: o.EmptyForUncordoned, NobodyMoves: o.NobodyMoves,
-		AssignsUsers: o.platformAssignsUserIDs, AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain,
+		AssignsUsers:    o.platformAssignsUserIDs, // the Linux users of containers
+		AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain,
 		NoNetworkPolicy: o.NoNetworkPolicy, ExporterImage: o.ExporterImage,
 	}
 }

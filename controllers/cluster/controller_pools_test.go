@@ -62,7 +62,7 @@ func (e *env) deletePoolByForce(name string) {
 }
 
 // The webhooks may be off, or the garbage collector may delete a pool.
-func TestNodePoolEditsThatWouldChangeTheKRaftVotersAreRefusedWithAWarning(t *testing.T) {
+func TestSluiceKeepsTheVotersAndWarnsWhenAControllerPoolIsEdited(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		change func(e *env)
@@ -163,7 +163,7 @@ func TestNodePoolEditsThatWouldChangeTheKRaftVotersAreRefusedWithAWarning(t *tes
 }
 
 // A broker whose pool also gets the role of a controller can still be removed.
-func TestBrokerPoolCanBeDeletedAfterItsChangeToControllersWasRefused(t *testing.T) {
+func TestBrokerPoolCanBeDeletedAfterARefusedRoleChange(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.addPool(newPool("others", 2, apiv1.RoleBroker))
@@ -181,7 +181,7 @@ func TestBrokerPoolCanBeDeletedAfterItsChangeToControllersWasRefused(t *testing.
 }
 
 // The other controller pools must not continue without the deleted pool.
-func TestClusterWaitsForAForceDeletedControllerPoolToBeAppliedAgain(t *testing.T) {
+func TestVotersStayTheSameWhenAControllerPoolIsForciblyDeleted(t *testing.T) {
 	t.Parallel()
 	second := func() *apiv1.KafkaNodePool { return newPool("second", 2, apiv1.RoleController) }
 	e := newEnv(t, newKafka(), newPool("first", 1, apiv1.RoleController), second(), newPool("brokers", 3, apiv1.RoleBroker))
@@ -242,7 +242,7 @@ func TestTakeoverFromStrimziAddsNoControllersEvenIfTheirPoolWasScaledUp(t *testi
 }
 
 // The user follows the condition's advice to remove the finalizer and apply the pool again, but with more replicas.
-func TestControllerPoolThatIsAppliedAgainWithMoreReplicasKeepsItsVoters(t *testing.T) {
+func TestVotersStayTheSameWhenADeletedControllerPoolIsRecreatedLarger(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	voters, pods := e.voters(), e.podUIDs()

@@ -24,9 +24,10 @@ import (
 func (r *reconciliation) applyCordons(ctx context.Context) error {
 	r.warnOfBlockedCordons()
 	r.reportConfirmedCordons()
+	// c.DesiredCordon is the value that cordoned.log.dirs should have, and c.Cordon has the config operations that set it.
 	changes := slices.DeleteFunc(slices.Clone(r.brokerChanges), func(c plan.BrokerChange) bool { return len(c.Cordon) == 0 })
 	if len(changes) == 0 || r.admin == nil {
-		r.recordEventOnce(reasonCordonRefused, "")
+		r.allowEventAgain(reasonCordonRefused)
 		return nil
 	}
 	r.requeueSoon = true // a change takes effect only some time after the request
@@ -48,7 +49,7 @@ func (r *reconciliation) applyCordons(ctx context.Context) error {
 			r.history.unconfirmedCordons[c.ID] = c.DesiredCordon
 			// Delay automatic rebalances, but only for the broker's first unanswered request. Otherwise, a dead broker would
 			// block them forever.
-			r.cordonUnanswered = r.cordonUnanswered || !unansweredBefore
+			r.cordonRequestUnanswered = r.cordonRequestUnanswered || !unansweredBefore
 		} else {
 			refusals = append(refusals, errs[i].Error())
 		}
@@ -78,7 +79,7 @@ func (r *reconciliation) reportConfirmedCordons() {
 func (r *reconciliation) warnOfBlockedCordons() {
 	brokersByState := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
-		if c.IsCordoned {
+		if c.IsCordoned { // the whole broker should be cordoned, whether or not it already is
 			brokersByState[c.CordonState] = append(brokersByState[c.CordonState], c.ID)
 		}
 	}
@@ -87,8 +88,9 @@ func (r *reconciliation) warnOfBlockedCordons() {
 		r.warn(plan.ReasonCordonAwaitsMetadataVersion, "%s cannot be cordoned below metadata version 4.3-IV0: "+
 			"until the version rises, new topics may be placed there. The drain runs anyway", words.Brokers(ids, words.All))
 	}
-	// A broker is "demoted" by moving it to the end of its partitions' replica lists, so that it is not their preferred leader.
-	// The demotion goes first, because Kafka 4.3.2 and later refuses to reorder an assignment that includes a cordoned broker.
+	// A broker is "demoted" by moving it to the end of its partitions' replica lists, so that it is not their preferred
+	// leader. If a user asks to both demote and cordon a broker, the demotion goes first: once the broker is cordoned, Kafka
+	// 4.3.2 and later refuses to reorder any assignment that includes it.
 	if ids := r.plan.AwaitDemotion; len(ids) > 0 {
 		r.requeueSoon = true
 		r.warn(plan.ReasonCordonAwaitsDemotion, "the cordon of %s waits up to two minutes for the demotion, which Kafka would refuse afterwards", words.Brokers(ids, words.Few))

@@ -42,7 +42,7 @@ func TestBrokersAreCordonedWhileTheCordonAnnotationListsThem(t *testing.T) {
 	}
 }
 
-func TestOldMetadataVersionDelaysTheCordonButNotTheDrain(t *testing.T) {
+func TestScaleDownCordonsLogDirsOnlyOnceTheMetadataVersionAllowsIt(t *testing.T) {
 	t.Parallel()
 	e := runningAt(t, 5, "4.3.1", "4.2-IV1")
 	e.spread(5)
@@ -144,7 +144,7 @@ func count(texts []string, text string) int {
 	return n
 }
 
-func TestEmptyBrokerIsNotRemovedBeforeItsCordonIsInEffect(t *testing.T) {
+func TestScaleDownWaitsUntilTheBrokerHasCordonedItsLogDirs(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(3)
@@ -215,7 +215,7 @@ func TestCordonRequestIsNotRepeatedWhileTheBrokerHasYetToApplyIt(t *testing.T) {
 	}
 }
 
-func TestRestartedBrokerStaysCordonedUntilTheScaleDownIsCanceled(t *testing.T) {
+func TestBrokerStaysCordonedWhenItIsRestartedDuringAScaleDown(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.kafka.TakeCalls()
@@ -265,7 +265,7 @@ func TestDeadBrokerDoesNotBlockTheCordonOfOtherBrokers(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestBrokerAnnotatedForCordonAndDemotionIsNotCordonedWhileStillAPreferredLeader(t *testing.T) {
+func TestCordonIsDelayedUntilTheBrokerIsDemoted(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
 		"until it is demoted": func(e *env) { e.kafka.Place("data", 4, 0, 4) },

@@ -101,6 +101,8 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 	for i, index := range indexes {
 		r.reportEmptyDisks(&r.plan.Nodes[index], r.changes.Nodes[index])
 		if !createdAsPlanned[i] {
+			// Incomplete lists the nodes whose pod, or an object that the pod needs, could not be written as planned. Later
+			// steps do not restart these nodes.
 			r.outcome.Incomplete = append(r.outcome.Incomplete, r.plan.Nodes[index].ID)
 		}
 	}

@@ -38,9 +38,10 @@ func (r *reconciliation) applyAutoRebalance(ctx context.Context) error {
 	if action.Verb == "" {
 		return nil
 	}
-	// If a request to cordon a broker (to make it refuse new replicas) got no answer, wait. Otherwise, replicas might be moved
-	// to a broker that is about to be cordoned.
-	if r.cordonUnanswered && action.Verb != autorebalance.Delete {
+	// An earlier step may have asked Kafka to cordon a broker, so that the broker accepts no new replicas. If Kafka did not
+	// answer, leave the KafkaRebalance to the next reconciliation, because it might move replicas to that broker.
+	if r.cordonRequestUnanswered && action.Verb != autorebalance.Delete {
+		// RebalanceUnchanged means that the planned action was not carried out, so status.autoRebalance keeps its old value.
 		r.outcome.RebalanceUnchanged = true
 		return nil
 	}

@@ -23,13 +23,14 @@ import (
 // without the cluster's topics. In a new cluster, pods are created with this annotation. The annotation is removed once the pod
 // is ready, so that the pod waits again if its disk is lost later.
 
-// metadataCheckTime is how long a starting controller may take to find its metadata log, and the kubelet to report that. A pod
-// that has waited for less time is not yet assumed to have an empty disk.
+// metadataCheckTime is the time allowed for a starting controller to find its metadata log and for the kubelet to update the
+// status of its pod. A pod that has waited for less time is not yet assumed to have an empty disk.
 const metadataCheckTime = 10 * time.Second
 
-// permitFormatting lets KRaft controllers format their empty disks and start, if no data can be lost that way. Otherwise, a
+// permitDiskFormatting lets KRaft controllers format their empty disks and start, if no data can be lost that way. Otherwise, a
 // warning tells the user what to do. It also revokes the permission from pods that are done with it.
-func (r *reconciliation) permitFormatting(ctx context.Context) error {
+func (r *reconciliation) permitDiskFormatting(ctx context.Context) error {
+	// waitingPods wait for permission to format their disks. startedPods are ready, but still have that permission.
 	waitingPods, startedPods := r.plan.ControllerPods(r.state)
 	var errs []error
 	for _, pod := range startedPods {
@@ -51,7 +52,8 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	}
 	mayFormat, explanation := emptydisks.Decide(in)
 	if !mayFormat {
-		r.warn(plan.ReasonMetadataMissing, "%s", plan.MetadataMissing(waitingPods, explanation))
+		message := plan.MetadataMissing(waitingPods, explanation)
+		r.warn(plan.ReasonMetadataMissing, "%s", message)
 		return errors.Join(errs...)
 	}
 	for _, pod := range waitingPods {

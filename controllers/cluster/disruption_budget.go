@@ -16,9 +16,10 @@ import (
 // Each cluster has a PodDisruptionBudget (PDB) that follows the state of Kafka. The PDB is "open" while Kafka can do without
 // any one pod, and then allows one eviction at a time. Otherwise it is "closed", and refuses evictions.
 
-// closeDisruptionBudget closes the PDB before a missing pod is recreated, because the new pod becomes ready before its replicas
-// are in sync.
-func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
+// blockEvictions closes the PDB before a missing pod is recreated, because the new pod becomes ready before its replicas are
+// in sync.
+func (r *reconciliation) blockEvictions(ctx context.Context) error {
+	// BudgetBeforePods returns the change to the PDB, if any, that must be made before pods are created.
 	for _, c := range r.plan.BudgetBeforePods(r.state) {
 		if err := r.objects.Change(ctx, c); err != nil {
 			return err
@@ -39,9 +40,11 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	s, in := r.state, r.observedRollingInput()
 	var podCount int
 	planPDBChanges := func() ([]plan.Change, error) {
-		in.Nodes, podCount = r.adjustedPlan().NodesToEvict(s, in.Nodes)
+		// NodesToEvict chooses no node to evict. It returns the Kafka nodes that the safety check has to consider, which are
+		// all nodes except new nodes that cannot get a pod.
+		in.Nodes, podCount = r.planWithFailures().NodesToEvict(s, in.Nodes)
 		r.evictions = decideEvictions(ctx, r.admin, in)
-		return r.adjustedPlan().BudgetFor(s, r.evictions)
+		return r.planWithFailures().BudgetFor(s, r.evictions)
 	}
 	changes, err := planPDBChanges()
 	if len(changes) > 0 && r.evictions.AllowsAny() {
@@ -52,7 +55,8 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Poll while the PDB is closed, because nothing triggers a reconciliation when a broker is back in sync.
+	// Poll while the PDB is closed, because nothing triggers a reconciliation when a broker is back in sync. If Kafka did not
+	// even return its list of brokers (in.Registration), requeueAfter polls at a slower rate instead.
 	r.requeueSoon = r.requeueSoon || !r.evictions.Open && in.Registration.Known()
 	if err := r.objects.ChangeAll(ctx, changes); err != nil {
 		return objects.IgnoreNameTaken(err)
@@ -63,7 +67,7 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	if (r.evictions.Open || r.evictions.ExemptIsHealthy) && s.Budget() != nil {
 		r.pdbGuard.watch(r.key, &openPDB{
 			exemptPod: r.evictions.Exempt, pdb: s.Budget(), podCount: podCount, nodes: in.Nodes,
-			clusterID: s.Kafka.Status.ClusterID, admin: r.admin, writer: r.objects.Writers,
+			clusterID: s.Kafka.Status.ClusterID, admin: r.admin, writers: r.objects.Writers,
 		})
 	} else {
 		r.pdbGuard.forget(r.key)

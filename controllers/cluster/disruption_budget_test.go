@@ -191,7 +191,7 @@ func TestPodsThatAreDownStayEvictableUntilTheyRecover(t *testing.T) {
 	e.evictable()
 }
 
-func TestPDBKeepsProtectingHealthyPodsIfABrokerStopsWhileKafkaIsBeingQueried(t *testing.T) {
+func TestPDBProtectsHealthyPodsWhenABrokerStopsDuringAReconciliation(t *testing.T) {
 	t.Parallel()
 	e := withData(t)
 	e.kafka.SetInSync("data", 0, 1, 2)

@@ -96,7 +96,7 @@ func TestEmptyingDisksNeverCordonsAllLogDirectoriesOfABroker(t *testing.T) {
 	}
 }
 
-func TestRebalanceThatIsNotRunningCordonsNoLogDirectory(t *testing.T) {
+func TestLogDirsAreCordonedOnlyWhileTheirRebalanceIsRunning(t *testing.T) {
 	t.Parallel()
 	for _, state := range []apiv1.RebalanceState{"", apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceStopped, apiv1.RebalanceNotReady} {
 		e := emptying(t, "4.3.1", "", volumesOf(1, 1))
@@ -108,7 +108,7 @@ func TestRebalanceThatIsNotRunningCordonsNoLogDirectory(t *testing.T) {
 	}
 }
 
-func TestAnnotationCordonsTheWholeBrokerEvenWhileOneDiskIsBeingEmptied(t *testing.T) {
+func TestCordonAnnotationAppliesToAllDisksEvenIfOneIsBeingEmptied(t *testing.T) {
 	t.Parallel()
 	e := emptying(t, "4.3.1", "", volumesOf(1, 1))
 	e.turns(2)

@@ -14,44 +14,44 @@ import (
 type eventReason string
 
 const (
-	reasonClusterCreated        eventReason = "ClusterCreated"
-	reasonClusterRestored       eventReason = "ClusterRestored"
-	reasonClusterNotStarted     eventReason = "ClusterNotStarted"
-	reasonStrimziPodSetExists   eventReason = plan.ReasonStrimziPodSetExists
-	reasonStrimziPodsRemain     eventReason = plan.ReasonStrimziPodsRemain
-	reasonEntityOperatorRuns    eventReason = plan.ReasonStrimziEntityOperatorRuns
-	reasonNoOperator            eventReason = "NoOperator"
-	reasonInvalidResource       eventReason = "InvalidResource"
-	reasonCordoned              eventReason = "Cordoned"
-	reasonUncordoned            eventReason = "Uncordoned"
-	reasonCordonRefused         eventReason = "CordonRefused"
-	reasonOptionsChanged        eventReason = "OptionsChanged"
-	reasonOptionRefused         eventReason = "OptionRefused"
-	reasonScaleDownHeld         eventReason = "ScaleDownHeld"
-	reasonDrained               eventReason = "Drained"
-	reasonBrokerRestored        eventReason = "BrokerRestored"
-	reasonRebalancing           eventReason = "Rebalancing"
-	reasonRebalanced            eventReason = "Rebalanced"
-	reasonRebalanceStopped      eventReason = "RebalanceStopped"
-	reasonRebalanceFailed       eventReason = "RebalanceFailed"
-	reasonNobodyMovesReplicas   eventReason = autorebalance.ReasonNobodyMoves
-	reasonBrokerRemoved         eventReason = "BrokerRemoved"
-	reasonBrokerUnregistered    eventReason = "BrokerUnregistered"
-	reasonRestarting            eventReason = "Restarting"
-	reasonMetadataVersionRaised eventReason = "MetadataVersionRaised"
-	reasonVersionRefused        eventReason = "VersionRefused"
-	reasonEmptyDiskFormatted    eventReason = "EmptyDiskFormatted"
-	reasonBrokerDiskEmpty       eventReason = "BrokerDiskEmpty"
+	reasonClusterCreated              eventReason = "ClusterCreated"
+	reasonClusterRestored             eventReason = "ClusterRestored" // a cluster starts from existing disks
+	reasonClusterNotStarted           eventReason = "ClusterNotStarted"
+	reasonStrimziPodSetExists         eventReason = plan.ReasonStrimziPodSetExists
+	reasonStrimziPodsRemain           eventReason = plan.ReasonStrimziPodsRemain
+	reasonEntityOperatorRuns          eventReason = plan.ReasonStrimziEntityOperatorRuns
+	reasonNoOperator                  eventReason = "NoOperator" // neither Sluice nor Strimzi runs the Kafka
+	reasonInvalidResource             eventReason = "InvalidResource"
+	reasonCordoned                    eventReason = "Cordoned"
+	reasonUncordoned                  eventReason = "Uncordoned"
+	reasonCordonRefused               eventReason = "CordonRefused"
+	reasonBrokerConfigsChanged        eventReason = "OptionsChanged" // dynamic broker configs were changed
+	reasonBrokerConfigRefused         eventReason = "OptionRefused"  // Kafka refused a dynamic broker config
+	reasonScaleDownHeld               eventReason = "ScaleDownHeld"  // brokers are not known to be empty yet
+	reasonDrained                     eventReason = "Drained"
+	reasonBrokerRemovalReverted       eventReason = "BrokerRestored" // a broker got replicas during its removal
+	reasonRebalancing                 eventReason = "Rebalancing"
+	reasonRebalanced                  eventReason = "Rebalanced"
+	reasonRebalanceStopped            eventReason = "RebalanceStopped"
+	reasonRebalanceFailed             eventReason = "RebalanceFailed"
+	reasonRebalanceControllerDisabled eventReason = autorebalance.ReasonNobodyMoves // the rebalance controller is disabled
+	reasonBrokerRemoved               eventReason = "BrokerRemoved"
+	reasonBrokerUnregistered          eventReason = "BrokerUnregistered"
+	reasonRestarting                  eventReason = "Restarting"
+	reasonMetadataVersionRaised       eventReason = "MetadataVersionRaised"
+	reasonVersionRefused              eventReason = "VersionRefused"
+	reasonEmptyDiskFormatted          eventReason = "EmptyDiskFormatted"
+	reasonBrokerDiskEmpty             eventReason = "BrokerDiskEmpty"
 )
 
 // action returns the Event's action field, which the Events API requires. It says what the controller was doing.
 func (r eventReason) action() string {
 	switch r {
-	case reasonCordoned, reasonUncordoned, reasonCordonRefused, reasonOptionsChanged, reasonOptionRefused:
+	case reasonCordoned, reasonUncordoned, reasonCordonRefused, reasonBrokerConfigsChanged, reasonBrokerConfigRefused:
 		return "Configure"
-	case reasonScaleDownHeld, reasonDrained, reasonBrokerRestored, reasonBrokerRemoved, reasonBrokerUnregistered:
+	case reasonScaleDownHeld, reasonDrained, reasonBrokerRemovalReverted, reasonBrokerRemoved, reasonBrokerUnregistered:
 		return "ScaleDown"
-	case reasonRebalancing, reasonRebalanced, reasonRebalanceStopped, reasonRebalanceFailed, reasonNobodyMovesReplicas:
+	case reasonRebalancing, reasonRebalanced, reasonRebalanceStopped, reasonRebalanceFailed, reasonRebalanceControllerDisabled:
 		return "Rebalance"
 	case reasonRestarting:
 		return "Restart"
@@ -64,8 +64,8 @@ func (r eventReason) action() string {
 // isWarning reports whether the Event has type Warning.
 func (r eventReason) isWarning() bool {
 	switch r {
-	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonOptionRefused,
-		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas, reasonStrimziPodsRemain, reasonEntityOperatorRuns, reasonBrokerDiskEmpty:
+	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonBrokerConfigRefused,
+		reasonVersionRefused, reasonRebalanceFailed, reasonRebalanceControllerDisabled, reasonStrimziPodsRemain, reasonEntityOperatorRuns, reasonBrokerDiskEmpty:
 		return true
 	}
 	return false
@@ -93,10 +93,14 @@ func (r *reconciliation) podOrReference(name string) runtime.Object {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: name}}
 }
 
-// recordEventOnce records an Event about a state that lasts for many reconciliations, such as an invalid resource, and does not
-// repeat the Event until its note changes. An empty note means that the state has ended.
+// recordEventOnce records an Event about a state that lasts for many reconciliations, such as an invalid resource, and does
+// not repeat the Event until its note changes. An empty note means that the state has ended, and is the same as calling
+// allowEventAgain.
 func (r *reconciliation) recordEventOnce(reason eventReason, note string) {
 	if r.history.reportedStates.IsNew(reason, note) {
 		r.recordEvent(nil, reason, "%s", note)
 	}
 }
+
+// allowEventAgain marks the state behind an Event as ended, so that recordEventOnce records the Event again if the state returns.
+func (r *reconciliation) allowEventAgain(reason eventReason) { r.recordEventOnce(reason, "") }

@@ -126,7 +126,7 @@ func TestNodePortBrokerAdvertisesTheAddressOfItsKubernetesNode(t *testing.T) {
 	}
 }
 
-func TestANodePortDoesNotInheritTheHostOfTheLoadBalancerThatItReplaces(t *testing.T) {
+func TestCertificatesDropTheLoadBalancerHostWhenTheListenerBecomesANodePort(t *testing.T) {
 	t.Parallel()
 	p := newPlatform(t, false, newKafka(), newPool("controllers", 1, apiv1.RoleController), newPool("brokers", 2, apiv1.RoleBroker))
 	p.addListener(apiv1.ListenerLoadBalancer, `{}`)
@@ -139,7 +139,7 @@ func TestANodePortDoesNotInheritTheHostOfTheLoadBalancerThatItReplaces(t *testin
 	}
 }
 
-func TestPendingAddressWarningDoesNotBlameAServiceThatHasItsNodePort(t *testing.T) {
+func TestWarningMentionsOnlyTheKubernetesNodeWhenItsAddressIsMissing(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
@@ -165,7 +165,7 @@ func TestUnscheduledBrokerIsNotReportedAsWaitingForAnAddress(t *testing.T) {
 	}
 }
 
-func TestExternalBootstrapServiceExcludesBrokersThatDoNotRequireAuthenticationYet(t *testing.T) {
+func TestExternalBootstrapServiceSelectsOnlySecuredBrokersWhileSASLIsRolledOut(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	edit(e, "c", func(k *apiv1.Kafka) {
@@ -186,7 +186,7 @@ func TestExternalBootstrapServiceExcludesBrokersThatDoNotRequireAuthenticationYe
 	})
 }
 
-func TestExternalListenersAndMetricsNeedAnOptInAnnotationInClustersOfOlderOperators(t *testing.T) {
+func TestExternalListenersAndMetricsNeedAnAnnotationIfAnOlderSluiceCreatedTheCluster(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	forget := func() { edit(e, "c-kafka-brokers", func(s *corev1.Service) { s.Annotations = nil }) }

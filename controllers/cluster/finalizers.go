@@ -16,11 +16,14 @@ import (
 
 // addFinalizers adds the finalizer that keeps a deleted node pool until its brokers are empty.
 func (r *reconciliation) addFinalizers(ctx context.Context) error {
-	for _, p := range r.plan.PoolsToKeep(r.state) {
+	poolsWithoutFinalizer := r.plan.PoolsToKeep(r.state)
+	for _, p := range poolsWithoutFinalizer {
 		changed := p.DeepCopy()
 		controllerutil.AddFinalizer(changed, apiv1.FinalizerNodePool)
 		if err := patchFinalizers(ctx, r.objects, changed, p); err != nil {
-			if err := r.skipPool(p, err); err != nil {
+			// Leave this pool out of the rest of the reconciliation, or fail if the other pools cannot be reconciled without
+			// it.
+			if err := r.skipPoolOrFail(p, err); err != nil {
 				return err
 			}
 			continue
@@ -79,7 +82,7 @@ func (r *reconciler) releaseCluster(ctx context.Context, k clusterKey) error {
 		return nil // another reconciliation follows when the cache has the Kafka
 	}
 	var errs []error
-	writer := r.writers.For(nil)
+	writer := r.writers.For(nil) // a writer needs the Kafka resource only to create objects
 	for _, p := range pools {
 		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose Kafka is gone or not managed", "pool", p.Name)
 		changed := p.DeepCopy()

@@ -45,7 +45,7 @@ func (e *env) staysEmpty(pods ...string) {
 	}
 }
 
-func TestControllersThatLostTheirDisksAreNotFormattedUntilAMajorityHasTheMetadataLog(t *testing.T) {
+func TestControllersMayNotFormatDisksIfMostVotersLostTheMetadataLog(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kill(100, "c-controllers-100")
@@ -77,7 +77,7 @@ func TestControllersThatLostTheirDisksAreNotFormattedUntilAMajorityHasTheMetadat
 	e.settled()
 }
 
-func TestControllerThatLostItsDiskIsFormattedWhileTheQuorumIsHealthy(t *testing.T) {
+func TestControllerMayFormatItsReplacedDiskIfTheQuorumIsHealthy(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.loseDisks("c-controllers-101")
@@ -92,7 +92,7 @@ func TestControllerThatLostItsDiskIsFormattedWhileTheQuorumIsHealthy(t *testing.
 }
 
 // A kubelet reports the init container as running for a moment, although the container finds the metadata log.
-func TestControllerThatIsStillCheckingItsMetadataLogIsNotTreatedAsEmpty(t *testing.T) {
+func TestControllerMayNotFormatItsDiskIfItHasOnlyJustStarted(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	pod := e.podOf("c-controllers-101")
@@ -123,7 +123,7 @@ func TestEmptyControllerDiskIsNotFormattedWhileKafkaIsUnreachable(t *testing.T) 
 	e.until("the cluster is ready", e.isReady)
 }
 
-func TestClusterRecreatedOnRetainedPVCsFormatsNoDiskBeforeKafkaIsUp(t *testing.T) {
+func TestControllersStartWithoutPermissionToFormatWhenOldPVCsAreReused(t *testing.T) {
 	t.Parallel()
 	e, id := deletedWithKeptDisks(t)
 	e.deleteClaims("data-c-controllers-101")

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-func TestWarningsNameOfflineAndUnderMinISRPartitionsAndTheirPods(t *testing.T) {
+func TestStatusWarnsAboutOfflineAndUnderMinISRPartitions(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.setOptions(map[string]string{"min.insync.replicas": "2"})
@@ -29,7 +29,7 @@ func (e *env) emptyDiskEvents() []string {
 	return slices.DeleteFunc(slices.Clone(e.events), func(text string) bool { return !strings.HasPrefix(text, string(reasonBrokerDiskEmpty)) })
 }
 
-func TestEmptyDiskEventNamesOnlyThePartitionsThatLostRecords(t *testing.T) {
+func TestEventAboutALostDiskMentionsOnlyPartitionsThatLostData(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("scratch", 0, 1)
@@ -42,7 +42,7 @@ func TestEmptyDiskEventNamesOnlyThePartitionsThatLostRecords(t *testing.T) {
 	}
 }
 
-func TestEmptyDiskIsReportedWhileKafkaDoesNotAnswer(t *testing.T) {
+func TestLostDiskIsReportedEvenIfKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Unreachable = errors.New("no broker answers")

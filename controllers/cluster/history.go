@@ -12,9 +12,9 @@ import (
 // history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. After a
 // restart of the operator, waiting periods start over, and Events about ongoing problems are recorded once more.
 type history struct {
-	// evidence has the observations that package plan needs from earlier reconciliations, such as since when a broker that is
+	// earlierObservations has the observations that package plan needs from earlier reconciliations, such as since when a broker that is
 	// being removed has had no replicas.
-	evidence plan.Evidence
+	earlierObservations plan.Evidence
 	// reportedStates remembers the ongoing states, such as an invalid resource, for which an Event was recorded, so that the
 	// Event is not repeated.
 	reportedStates events.Once[eventReason]
@@ -28,16 +28,18 @@ type history struct {
 	configsChangingSince time.Time
 	// refusedPods are the pods that the API server refused to create.
 	refusedPods refusedPods
-	// waitingForStrimziSince is when a new cluster began to wait in case Strimzi creates it; zero if it does not wait.
+	// waitingForStrimziSince is when Sluice began to delay the creation of a new cluster, to see whether Strimzi creates the
+	// cluster first. It is zero if Sluice is not waiting.
 	waitingForStrimziSince time.Time
-	// faultSince is when the current, possibly transient fault began; zero if the cluster has none.
+	// faultSince is when the Kafka became unready because of a failure that may end by itself, such as a failed request or
+	// image pull. It is zero if there is no such failure. See hideTransientFault.
 	faultSince time.Time
 }
 
 func (r *reconciler) historyOf(kafka *apiv1.Kafka) *history {
 	h := r.histories.Of(kafka)
 	if h.unconfirmedCordons == nil {
-		h.unconfirmedCordons, h.evidence.RefusedOptions = map[int32]string{}, map[string]string{}
+		h.unconfirmedCordons, h.earlierObservations.RefusedOptions = map[int32]string{}, map[string]string{}
 	}
 	return h
 }

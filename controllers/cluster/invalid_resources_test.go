@@ -109,7 +109,7 @@ func TestInvalidKafkaSpecIsReportedAsNotReadyWithoutRestartingBrokers(t *testing
 	}
 }
 
-func TestRunningPodsOfAnOlderOperatorGetAControllerRevision(t *testing.T) {
+func TestSluiceStoresTheSpecOfARunningPodIfNoneIsStored(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -126,7 +126,7 @@ func TestRunningPodsOfAnOlderOperatorGetAControllerRevision(t *testing.T) {
 	}
 }
 
-func TestTerminatingPodGetsAControllerRevisionIfItHasNone(t *testing.T) {
+func TestSluiceStoresTheSpecOfATerminatingPodToRecreateIt(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
@@ -168,7 +168,7 @@ func TestPVCsAreExpandedWhileTheKafkaSpecIsInvalid(t *testing.T) {
 }
 
 // The API server, policies and quotas can refuse a pod that passes Sluice's own rules.
-func TestNodeFallsBackToItsLastPodWhenTheAPIServerRefusesTheNewPod(t *testing.T) {
+func TestBrokerKeepsItsPreviousPodSpecWhenKubernetesRefusesTheNewSpec(t *testing.T) {
 	t.Parallel()
 	for name, refusal := range map[string]func(*corev1.Pod) error{
 		"it is not valid": func(p *corev1.Pod) error { return apierrors.NewInvalid(schema.GroupKind{Kind: "Pod"}, p.Name, nil) },
@@ -205,7 +205,7 @@ func TestNodeFallsBackToItsLastPodWhenTheAPIServerRefusesTheNewPod(t *testing.T)
 	}
 }
 
-func TestNodesKeepOnlyTheControllerRevisionOfTheirCurrentPod(t *testing.T) {
+func TestOldStoredPodSpecsAreDeletedAfterARollingRestart(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	for _, class := range []string{"high", "higher"} {

@@ -207,7 +207,7 @@ func TestDynamicConfigIsChangedWithOneRequestThatIsNotRepeated(t *testing.T) {
 	}
 }
 
-func TestLargeThreadCountChangeIsAppliedInQuickSteps(t *testing.T) {
+func TestThreadCountAtMostDoublesInEachReconciliation(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{"num.io.threads": "40"}) })

@@ -33,7 +33,7 @@ func TestUnsupportedListenersAreLeftOutOfTheKafkaStatusAndNamedInAWarning(t *tes
 }
 
 // A client learns only about the brokers that have a listener with the same name as the listener that it connected to.
-func TestRenamingAListenerInTheSpecKeepsItsNameInBrokerConfigs(t *testing.T) {
+func TestBrokerConfigsKeepTheOldNameWhenAListenerIsRenamed(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", func(k *apiv1.Kafka) {

@@ -82,7 +82,7 @@ func (e *env) wantAnnotation(key, want string, services ...string) {
 	}
 }
 
-func TestNewBrokerGetsNoLoadBalancerIfItLacksServiceAnnotationsThatOtherBrokersHave(t *testing.T) {
+func TestNewBrokerGetsNoLoadBalancerThatMightBePublicByMistake(t *testing.T) {
 	t.Parallel()
 	e := withPrivateEntries(t, newKafka())
 	e.scale("brokers", 4)
@@ -109,7 +109,7 @@ func TestNewBrokerGetsNoLoadBalancerIfItLacksServiceAnnotationsThatOtherBrokersH
 	}
 }
 
-func TestNewPoolGetsNoLoadBalancerIfItsServiceTemplateDropsTheInternalAnnotation(t *testing.T) {
+func TestNewPoolGetsNoLoadBalancerIfItsTemplateMightMakeOnePublic(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {` + privately + `}}`)}
@@ -154,7 +154,7 @@ func TestUpgradesAndScaleDownsProceedWhileOneBrokerLacksItsLoadBalancer(t *testi
 	}
 }
 
-func TestRunningBrokerIsNotRestartedBecauseItsLoadBalancerIsMissing(t *testing.T) {
+func TestMissingLoadBalancerDoesNotCauseABrokerRestart(t *testing.T) {
 	t.Parallel()
 	const onlyFirst = `{"brokers": [{"broker": 0, ` + privately + `}]}`
 	for name, prepare := range map[string]func(*testing.T) *env{
@@ -200,7 +200,7 @@ func TestRunningBrokerIsNotRestartedBecauseItsLoadBalancerIsMissing(t *testing.T
 	}
 }
 
-func TestNodePortServiceDoesNotBecomeALoadBalancerIfItLacksOtherBrokersAnnotations(t *testing.T) {
+func TestNodePortDoesNotBecomeALoadBalancerThatMightBePublicByMistake(t *testing.T) {
 	t.Parallel()
 	e := startedCluster(t, newKafka(), 1, 2)
 	e.addListener(apiv1.ListenerNodePort, `{"brokers": [{"broker": 0, `+privately+`}]}`)
@@ -295,7 +295,7 @@ func TestNewServicesResolveConflictingAnnotationsTheSameWayAsExistingServices(t 
 	}
 }
 
-func TestServiceTemplateOverridesAnnotationsOnlyOfListenersAddedAfterAnOperatorUpgrade(t *testing.T) {
+func TestServiceTemplateWinsOverListenerAnnotationsOnlyForNewListeners(t *testing.T) {
 	t.Parallel()
 	e := releasedLoadBalancers(t)
 	edit(e, "c", func(k *apiv1.Kafka) {
@@ -340,7 +340,7 @@ func TestChangedLoadBalancerClassIsReportedWhileOtherServiceChangesAreApplied(t 
 	}
 }
 
-func TestLoadBalancerClassThatAWebhookSetIsLeftAlone(t *testing.T) {
+func TestServiceKeepsALoadBalancerClassAddedByAWebhook(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), `{}`)
 	edit(e, "c-brokers-out-0", func(s *corev1.Service) { s.Spec.LoadBalancerClass = new("service.k8s.aws/nlb") })

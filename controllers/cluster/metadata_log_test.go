@@ -9,7 +9,7 @@ import (
 )
 
 // Kafka does not start if it finds its metadata log outside metadata.log.dir.
-func TestMetadataLogDirStaysTheSameWhenAPoolsVolumesChange(t *testing.T) {
+func TestMetadataLogDirStaysTheSameWhenVolumesAreAddedOrRemoved(t *testing.T) {
 	t.Parallel()
 	shared := func(s *apiv1.Storage, id int) *apiv1.Storage {
 		s.Volumes[id].KraftMetadata = "shared"

@@ -37,7 +37,7 @@ func TestMetricSeriesAreRemovedWhenAKafkaIsPausedOrDeleted(t *testing.T) {
 }
 
 // Existing alerts on NotReady then also cover a change that takes too long, and no alert mistakes progress for Ready.
-func TestMetricsReportAChangeInProgressAsNotReady(t *testing.T) {
+func TestConditionMetricShowsNotReadyWhileAPodIsBeingRecreated(t *testing.T) {
 	t.Parallel()
 	e, reg := startedCluster(t, newKafka(), 1, 2), prometheus.NewRegistry()
 	e.opts.Metrics = metrics.NewCluster(reg)

@@ -19,7 +19,7 @@ import (
 )
 
 // The pods of pool x-brokers in Kafka c have the same names as the pods of pool brokers in Kafka c-x.
-func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
+func TestExistingClusterIsUnchangedWhenANewClusterNeedsItsPodNames(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka(), newPool("x-brokers", 1, apiv1.RoleBroker, apiv1.RoleController))
 	e.turns(4)
@@ -60,7 +60,7 @@ func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 }
 
 // The second cluster is created after the first cluster has checked that a name is free, and before it writes the object.
-func TestClustersThatAreCreatedAtOnceDoNotTakeEachOthersNames(t *testing.T) {
+func TestFirstClusterKeepsAPodNameWhenTwoClustersRaceForIt(t *testing.T) {
 	t.Parallel()
 	other, pool := newKafka(), newPool("brokers", 1, apiv1.RoleBroker, apiv1.RoleController)
 	other.Name, other.UID = "c-x", "the-other"

@@ -58,12 +58,13 @@ func (c nonBlockingCache) GetInformer(ctx context.Context, obj client.Object, _ 
 }
 
 // reportForbiddenNamespace records one Event if a Kafka is annotated to be managed by Sluice, but is in a namespace in which
-// Sluice may not run clusters. Sluice writes nothing else in that namespace.
+// Sluice may not run clusters. The reason of the Event is NoOperator, because Sluice does not run that Kafka. Sluice writes
+// nothing else in that namespace.
 func (r *reconciler) reportForbiddenNamespace(k clusterKey, kafka *apiv1.Kafka) {
 	switch {
 	case !isManagedBySluice(kafka):
-		r.noOperatorEvents.End(k)
-	case r.noOperatorEvents.IsNew(k, string(kafka.UID)):
+		r.reportedUnmanagedKafkas.End(k) // forget the Event, so that it is recorded again if the problem returns
+	case r.reportedUnmanagedKafkas.IsNew(k, string(kafka.UID)):
 		reasonNoOperator.record(r.recorder, kafka, nil, "Sluice may not run clusters in namespace %s. "+
 			"Ask its administrator to add the namespace to the chart's value clusters.namespaces", k.Namespace)
 	}

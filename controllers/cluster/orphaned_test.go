@@ -42,7 +42,7 @@ func (e *env) ownedKinds() (all []client.Object) {
 	return all
 }
 
-func TestOrphanedPodsAreRecreatedWhileTheReappliedKafkaIsInvalid(t *testing.T) {
+func TestOrphanedPodsStayManagedWhenTheirKafkaIsRecreatedWithAnInvalidSpec(t *testing.T) {
 	t.Parallel()
 	for name, refusedAtOnce := range map[string]bool{"refused at once": true, "refused later": false} {
 		t.Run(name, func(t *testing.T) {

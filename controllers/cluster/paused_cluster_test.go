@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-func TestMissingPodsComeBackDuringAPause(t *testing.T) {
+func TestDeletedPodsAreRecreatedWhileReconciliationIsPaused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
@@ -50,7 +50,7 @@ func TestMissingPodsComeBackDuringAPause(t *testing.T) {
 	e.until("the changes are made", func() bool { return len(e.podNames()) == 8 && e.secretOf("c-brokers-0") != "" })
 }
 
-func TestPausedConditionNamesThePodsThatStayDown(t *testing.T) {
+func TestPausedClusterSaysWhichPodsItCannotRecreate(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
@@ -68,7 +68,7 @@ func TestPausedConditionNamesThePodsThatStayDown(t *testing.T) {
 	}
 }
 
-func TestPausingAKafkaNamesItsInterruptedRebalanceInACondition(t *testing.T) {
+func TestPausedClusterSaysWhichRebalanceWasStopped(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.move()

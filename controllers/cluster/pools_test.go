@@ -37,7 +37,7 @@ func TestDeletedPoolStaysUntilItsBrokersAreEmpty(t *testing.T) {
 	e.gone(3, 4)
 }
 
-func TestOnlyBrokerPoolCanBeDeletedAlthoughItsBrokersCannotBeUnregistered(t *testing.T) {
+func TestLastBrokerPoolCanBeDeletedWithoutUnregisteringItsBrokers(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers")))
@@ -176,7 +176,7 @@ func TestSkippingTheScaleDownCheckRemovesBrokersAtOnce(t *testing.T) {
 	}
 }
 
-func TestRestoredPoolTakesItsNodeIDsFromItsPVCs(t *testing.T) {
+func TestPoolWithoutStatusTakesItsNodeIDsFromExistingPVCs(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
@@ -217,7 +217,7 @@ func TestRetainedPVCsDoNotBringRemovedNodesBack(t *testing.T) {
 	e.settled()
 }
 
-func TestNodeIDOfABrokerWithoutPoolIsNotReusedWhileKafkaDoesNotAnswer(t *testing.T) {
+func TestScaleUpWaitsForKafkaToSayWhichNodeIDsAreFree(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
 	e.addPool(newPool("others", 1, apiv1.RoleBroker))

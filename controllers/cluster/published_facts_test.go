@@ -69,7 +69,7 @@ func TestBrokerStateConfigMapIsRewrittenOnlyForRelevantChanges(t *testing.T) {
 	}
 }
 
-func TestUnreachableKafkaBlocksTheScaleDownAndKeepsTheLastPublishedBrokerState(t *testing.T) {
+func TestScaleDownWaitsWhenKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)
 	e.kafka.Drain(3, 4)

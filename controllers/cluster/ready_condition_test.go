@@ -59,7 +59,7 @@ func TestRestartEventSaysWhatChanged(t *testing.T) {
 	}
 }
 
-func TestPodThatIsNotReadyIsNamedWithTheReason(t *testing.T) {
+func TestStatusExplainsWhyAPodIsNotReady(t *testing.T) {
 	t.Parallel()
 	const log = "2026-01-01Z INFO  [main] Log: Loading /var/lib/kafka/data-1/kafka-log2\n" +
 		"2026-01-01Z ERROR [main] KafkaRaftServer: Fatal error during startup\njava.io.IOException: %s\n\tat java.base/Exception.write(A.java:1)\n"
@@ -103,7 +103,7 @@ func TestPodThatIsNotReadyIsNamedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestRefusedMetricReporterClassIsNamedInTheWarning(t *testing.T) {
+func TestStatusSaysWhichMetricReporterClassKafkaRefused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.kafka.Refused[metricReportersConfig] = true

@@ -32,8 +32,8 @@ type reconciler struct {
 	histories perobject.Store[history]
 	// pdbGuard blocks evictions when a broker fails between two reconciliations.
 	pdbGuard pdbGuard
-	// noOperatorEvents remembers the Kafkas for which an Event has already said that no operator runs them.
-	noOperatorEvents events.Once[clusterKey]
+	// reportedUnmanagedKafkas remembers the Kafkas for which an Event has already said that no operator runs them.
+	reportedUnmanagedKafkas events.Once[clusterKey]
 }
 
 // Reconcile observes a cluster and makes the changes that it needs.
@@ -72,6 +72,7 @@ func (r *reconciler) reconcile(ctx context.Context, k clusterKey, kafka *apiv1.K
 	if err != nil {
 		return ctrl.Result{}, err
 	}
+	// IsStrimzis means "is Strimzi's": Strimzi runs the cluster or is about to, and Sluice has no pod in it.
 	if state.IsStrimzis() {
 		return r.leaveToStrimzi(ctx, state)
 	}
@@ -100,7 +101,9 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k clusterKey, state *
 	}
 	rec.observed = connection.Observe(ctx, rec.admin, state.Kafka.Status.ClusterID, r.opts.Clock.Now(), concurrentCalls)
 	rec.requeueSoon = rec.history.recentChanges.ApplyTo(&rec.observed)
-	rec.plan = plan.Decide(state, rec.observed, rec.history.evidence, r.opts.planOptions())
+	rec.plan = plan.Decide(state, rec.observed, rec.history.earlierObservations, r.opts.planOptions())
+	// Delay the creation of a new cluster, first to see whether Strimzi creates it, and then in case the user applies more
+	// pools of KRaft controllers.
 	if wait, err := rec.remainingStrimziWait(); wait > 0 || err != nil {
 		return ctrl.Result{RequeueAfter: wait}, errors.Join(err, rec.reportStrimziWait(ctx, wait))
 	}
@@ -119,7 +122,8 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k clusterKey, state *
 	if rec.state.IsContested() {
 		return rec.reconcileContested(ctx)
 	}
-	rec.plan.UpdateEvidence(&rec.history.evidence)
+	// Remember the observations that later plans need, such as since when a broker that is being removed has had no replicas.
+	rec.plan.UpdateEvidence(&rec.history.earlierObservations)
 	err = rec.runSteps(ctx)
 	return ctrl.Result{RequeueAfter: rec.requeueAfter()}, err
 }
@@ -146,17 +150,21 @@ func (r *reconciliation) replanFromLiveState(ctx context.Context) error {
 	if r.state = state; state.IsStrimzis() {
 		return nil
 	}
-	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.planOptions())
+	r.plan = plan.Decide(r.state, r.observed, r.history.earlierObservations, r.opts.planOptions())
 	if r.state.Kafka.Status.ClusterID == "" {
 		switch err := r.recordClusterID(ctx); {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
+			// The cluster must not start yet, for one of these reasons:
+			//   - ErrClusterIDLost: Kafka nodes are running, but none has reported the cluster ID yet.
+			//   - ErrLeftovers: Kubernetes is still deleting the pods and PVCs of an earlier cluster with this name.
+			//   - ErrKeptDisks: PVCs of an earlier cluster were retained, and a user has to decide what happens to them.
 			r.outcome.NotStarted = err
 			r.requeueSoon = !errors.Is(err, plan.ErrKeptDisks) // polling cannot help if a user has to act
 			return nil
 		case err != nil:
 			return err
 		}
-		r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.planOptions())
+		r.plan = plan.Decide(r.state, r.observed, r.history.earlierObservations, r.opts.planOptions())
 	}
 	r.changes, err = r.plan.Changes(r.state)
 	return err
@@ -195,7 +203,7 @@ func (r *reconciler) reconcilePaused(ctx context.Context, k clusterKey, state *p
 		if rec.changes, err = rec.plan.Changes(rec.state); err != nil {
 			return ctrl.Result{}, err
 		}
-		err = errors.Join(rec.closeDisruptionBudget(ctx), rec.createNodes(ctx))
+		err = errors.Join(rec.blockEvictions(ctx), rec.createNodes(ctx))
 	}
 	pdbErr := r.applyPDBWhilePaused(ctx, rec)
 	message := rec.plan.PausedMessage(rec.state, err)

@@ -18,17 +18,18 @@ import (
 // unregister.go completes the removal.
 
 // retainPVCs patches the PVCs that must outlive their removed nodes or volumes, for example by removing the Kafka as their
-// owner. A failed patch does not get the PVC deleted. It only keeps the PVC's node ID from being reused until a later patch
-// succeeds.
+// owner. If a patch fails, the PVC is still not deleted. Until a later patch succeeds, the removal of its node counts as
+// unfinished, so that no new node gets that node's ID.
 func (r *reconciliation) retainPVCs(ctx context.Context) error {
-	return inParallel(ctx, len(r.changes.Kept), func(i int) error { return r.objects.Change(ctx, r.changes.Kept[i]) })
+	pvcPatches := r.changes.Kept
+	return inParallel(ctx, len(pvcPatches), func(i int) error { return r.objects.Change(ctx, pvcPatches[i]) })
 }
 
 // removeNodes deletes the pods of nodes that are no longer listed in any pool's status. Brokers are removed before
 // controllers, because their shutdown needs a controller.
 func (r *reconciliation) removeNodes(ctx context.Context) error {
 	r.reportDrained()
-	nodes := slices.Clone(r.plan.Removed)
+	nodes := slices.Clone(r.plan.Removed) // the nodes that this reconciliation takes out of their pools' statuses
 	slices.SortStableFunc(nodes, func(a, b nodepool.Node) int {
 		switch {
 		case a.Controller == b.Controller:
@@ -66,18 +67,23 @@ func (r *reconciliation) reportDrained() {
 			ids = append(ids, n.ID)
 		}
 	}
+	// The ScaleDownHeld Event says that a scale-down waits for brokers to become empty.
+	hadToWait := r.history.reportedStates.Lasts(reasonScaleDownHeld)
 	// ScaleDown.Cordon is empty if the user skips the check that brokers are empty. The brokers may then still have replicas.
-	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reportedStates.Lasts(reasonScaleDownHeld) {
+	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && hadToWait {
 		r.recordEvent(nil, reasonDrained, "No replicas are left on %s", words.Brokers(ids, words.All))
 	}
 }
 
-// reportUndoneRemovals records an Event for each broker that is put back into its pool's status. That happens if the broker got
+// reportRevertedRemovals records an Event for each broker that is put back into its pool's status. That happens if the broker got
 // new replicas after its removal had begun.
-func (r *reconciliation) reportUndoneRemovals() {
+func (r *reconciliation) reportRevertedRemovals() {
+	// Departure has the last steps for brokers that are no longer in a pool's status. Its field Restore lists the brokers that
+	// should be put back because they have replicas. Restored maps a broker's ID to the name of the pool that takes the broker
+	// back, if there is such a pool.
 	for _, broker := range r.plan.Departure.Restore {
 		if pool := r.plan.Restored[broker.ID]; pool != "" {
-			r.recordEvent(r.podOrReference(nodepool.PodName(r.key.Name, pool, broker.ID)), reasonBrokerRestored,
+			r.recordEvent(r.podOrReference(nodepool.PodName(r.key.Name, pool, broker.ID)), reasonBrokerRemovalReverted,
 				"Broker %d is restored: %s", broker.ID, broker.Reason)
 		}
 	}

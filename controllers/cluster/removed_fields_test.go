@@ -41,7 +41,7 @@ func TestNetworkPolicyAdmitsOnlyTheCurrentPeersOfAListener(t *testing.T) {
 	want(false, "somebody widened the policy")
 }
 
-func TestRemovingMetadataFromATemplateRemovesOnlyThatMetadataFromObjects(t *testing.T) {
+func TestObjectsLoseOnlyTheLabelsAndAnnotationsRemovedFromTheKafkaTemplate(t *testing.T) {
 	t.Parallel()
 	const metadata = `{"metadata": {"labels": {"ours": "1"}, "annotations": {"ours": "1"}}}`
 	k := newKafka()

@@ -115,7 +115,7 @@ func TestDisksWithReplicasAreNotReplacedByEphemeralOnes(t *testing.T) {
 }
 
 // The first broker is restarted in the reconciliation that creates its PVC, and stores that PVC with its next pod.
-func TestLostPVCOfAnAddedVolumeIsRecreatedDuringAPause(t *testing.T) {
+func TestLostPVCOfANewVolumeIsRecreatedWhileReconciliationIsPaused(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })

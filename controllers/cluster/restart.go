@@ -26,12 +26,13 @@ import (
 // restartNextNode evicts or deletes at most one pod that differs from its node's desired pod. The next reconciliation recreates
 // the pod.
 func (r *reconciliation) restartNextNode(ctx context.Context) error {
+	// Unannotated lists the pods that lack the revision annotation, which identifies a pod's configuration.
 	if len(r.state.Unannotated) > 0 {
 		r.warn(plan.ReasonRevisionRemoved, "pods %s: the annotation %s was removed, which identifies their configuration. "+
 			"Exempt them from the policy or webhook that removes it, or changes may restart them once more than needed",
 			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
-	if !r.adjustedPlan().NeedsRestart(r.state) {
+	if !r.planWithFailures().NeedsRestart(r.state) {
 		return nil
 	}
 	r.requeueSoon = true
@@ -86,7 +87,9 @@ func readMinISR(ctx context.Context, admin connection.Admin, topics []string) ob
 // rollingNodes combines the plan's nodes with the pods in s, in the form that package rolling needs.
 func (r *reconciliation) rollingNodes(s *plan.State) []rolling.Node {
 	now := r.opts.Clock.Now()
-	return s.WithSettling(r.adjustedPlan().NodesToRoll(s, now), now, r.opts.SettleTime)
+	// WithSettling marks the nodes whose pods got their IP address less than SettleTime ago. Clients may still have the old
+	// address in their DNS caches, so the next restart waits.
+	return s.WithSettling(r.planWithFailures().NodesToRoll(s, now), now, r.opts.SettleTime)
 }
 
 // nodeToRestart returns the node that a decision restarts, or nil. If restarts have to wait, it adds a warning that says
@@ -114,6 +117,7 @@ func (r *reconciliation) isNextPodRefused(ctx context.Context, node *plan.Node) 
 	r.warn(plan.ReasonPodInvalid, "node %d keeps running as it is: %v", node.ID, err)
 	for _, other := range r.plan.Nodes {
 		if other.Pool == node.Pool {
+			// Incomplete lists the nodes whose next pod cannot be created. These nodes are not restarted.
 			r.outcome.Incomplete = append(r.outcome.Incomplete, other.ID)
 		}
 	}
@@ -143,7 +147,8 @@ func (r *reconciliation) restartNode(ctx context.Context, node *plan.Node, pod *
 	// Normally the pod is evicted, so that PodDisruptionBudgets (PDBs) apply. It is deleted instead in these cases:
 	//   - The node is already down. A PDB could forbid the restart that repairs the node.
 	//   - A dry run shows that Strimzi's Drain Cleaner denies the eviction.
-	//   - A dry run shows that Sluice's own PDB refuses the eviction, only to protect another node.
+	//   - A dry run shows that Sluice's own PDB refuses the eviction. That PDB blocks all pods as soon as any one node must
+	//     keep running, but this node has passed its own safety check.
 	useEviction := decision.Disrupts
 	if useEviction {
 		err := r.objects.Evict(ctx, pod, client.DryRunAll)
@@ -151,7 +156,9 @@ func (r *reconciliation) restartNode(ctx context.Context, node *plan.Node, pod *
 			return r.handleEvictionError(node, err)
 		}
 	}
-	storeRevision, err := r.state.Store(node.Next, 0, "the node is restarted with this configuration")
+	// Store writes nothing itself. It returns the change that creates the ControllerRevision.
+	const otherPlannedRevisions = 0
+	storeRevision, err := r.state.Store(node.Next, otherPlannedRevisions, "the node is restarted with this configuration")
 	if err == nil {
 		err = r.objects.Change(ctx, storeRevision)
 	}

@@ -239,7 +239,7 @@ func TestNodeKeepsRunningIfItsNewPodWouldBeRefused(t *testing.T) {
 	e.until("the restarts go on", func() bool { return count(e.eventReasons(), "Restarting") > 0 })
 }
 
-func TestQuotaWithoutRoomForASecondPodDoesNotBlockARestart(t *testing.T) {
+func TestRestartProceedsWhenThePodResourceQuotaIsFullyUsed(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.eventReasons()
@@ -283,7 +283,7 @@ func TestNodeWithATerminatingPVCIsNotRestarted(t *testing.T) {
 }
 
 // An object that the new pods need is refused before any node has been restarted.
-func TestNodeKeepsRunningIfAnObjectThatItsNewPodNeedsIsRefused(t *testing.T) {
+func TestBrokerKeepsRunningWhenKubernetesRefusesItsNewPVCOrConfigMap(t *testing.T) {
 	t.Parallel()
 	refused := apierrors.NewForbidden(corev1.Resource("any"), "it", errors.New("exceeded quota"))
 	for name, tc := range map[string]struct {

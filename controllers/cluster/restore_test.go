@@ -328,7 +328,7 @@ func (e *env) takeApart() {
 	e.annotate("c", apiv1.AnnotationSluiceManaged, "true")
 }
 
-func TestPoolsThatAreAppliedAgainOneByOneKeepTheirDisks(t *testing.T) {
+func TestDeletedPoolsReuseTheirPVCsWhenRecreatedOneByOne(t *testing.T) {
 	t.Parallel()
 	controllers := newPool("controllers", 3, apiv1.RoleController)
 	brokers := newPool("brokers", 3, apiv1.RoleBroker)

@@ -25,7 +25,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-func TestEvictionsAndDeletionsAreSentOnlyOnce(t *testing.T) {
+func TestClientDoesNotRetryAPodEvictionOrDeletion(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

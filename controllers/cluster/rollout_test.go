@@ -49,7 +49,7 @@ func stoppedRollout(t *testing.T) (*env, string) {
 	return e, first[0]
 }
 
-func TestMissingPodKeepsItsOldImageDuringAStalledRollout(t *testing.T) {
+func TestDeletedPodIsRecreatedWithItsOldImageWhenARolloutIsStalled(t *testing.T) {
 	t.Parallel()
 	e, first := stoppedRollout(t)
 	for _, name := range e.podNames() {
@@ -112,7 +112,7 @@ func TestStoppedPodIsRecreatedWithItsOldSpecIfTheAPIServerRejectsTheNewOne(t *te
 
 // If a container restarted with a configuration file that lists an unmounted volume, Kafka would write to the container's
 // file system.
-func TestConfigFileOfARunningPodListsOnlyMountedVolumes(t *testing.T) {
+func TestLogDirsConfigContainsOnlyVolumesThatThePodHasMounted(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
@@ -138,7 +138,7 @@ func TestConfigFileOfARunningPodListsOnlyMountedVolumes(t *testing.T) {
 }
 
 // A pod can no longer be created as it was, and its resources were corrected.
-func TestMissingPodGetsTheCorrectedSpecIfItsOldSpecIsRefused(t *testing.T) {
+func TestRecreatedPodUsesTheLatestSpecIfKubernetesRefusesTheOldSpec(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(pod *corev1.Pod) error {
@@ -164,7 +164,7 @@ func TestMissingPodGetsTheCorrectedSpecIfItsOldSpecIsRefused(t *testing.T) {
 }
 
 // A node's next parts are stored before its pod is deleted.
-func TestOperatorThatDiesBeforeItDeletesAPodRestartsEachNodeOnce(t *testing.T) {
+func TestEachBrokerIsRestartedOnceEvenIfTheOperatorCrashes(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.setImage("other")

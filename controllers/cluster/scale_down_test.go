@@ -114,8 +114,8 @@ func TestEmptyBrokersAreRemovedAndUnregistered(t *testing.T) {
 	e.until("brokers 3 and 4 are forgotten", func() bool { return len(e.kafka.Registered()) == 3 })
 	e.turns(3)
 	want := []string{
-		"ClearBrokerConfig 3 (DELETE cordoned.log.dirs)", "UnregisterBroker 3 (forget it)",
-		"ClearBrokerConfig 4 (DELETE cordoned.log.dirs)", "UnregisterBroker 4 (forget it)",
+		"ClearBrokerConfig 3 (DELETE cordoned.log.dirs)", "UnregisterBroker 3 (remove the registration)",
+		"ClearBrokerConfig 4 (DELETE cordoned.log.dirs)", "UnregisterBroker 4 (remove the registration)",
 	}
 	if diff := cmp.Diff(want, e.kafka.TakeWrites()); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
@@ -240,7 +240,7 @@ func TestPartlyCanceledScaleDownUncordonsOnlyTheBrokersThatStay(t *testing.T) {
 	e.gone(4)
 }
 
-func TestBrokersThatAreEmptyFromTheStartAreCordonedFirst(t *testing.T) {
+func TestScaleDownCordonsEvenEmptyBrokersBeforeRemovingThem(t *testing.T) {
 	t.Parallel()
 	e := running(t, 5)
 	e.spread(3)
@@ -340,7 +340,7 @@ func TestTenOfThirtyBrokersAreRemovedAtOnce(t *testing.T) {
 	e.gone(gone...)
 }
 
-func TestPVCsAreKeptIfDeleteClaimIsDisabledTogetherWithTheScaleDown(t *testing.T) {
+func TestPVCsAreKeptIfOneEditScalesDownAndDisablesDeleteClaim(t *testing.T) {
 	t.Parallel()
 	for name, failing := range map[string]bool{"written at once": false, "and cannot be written for a while": true} {
 		t.Run(name, func(t *testing.T) {

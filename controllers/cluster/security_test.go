@@ -94,7 +94,7 @@ var asksForSecurity = map[string]func(*apiv1.Kafka){
 	"a TLS listener": func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[0].TLS = true },
 }
 
-func TestRunningClusterKeepsRunningIfItAsksForEncryptionWithoutCertManager(t *testing.T) {
+func TestClusterStaysReadyWhenEncryptionIsRequestedButCertManagerIsMissing(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", asksForSecurity["encryption"])

@@ -25,7 +25,7 @@ func (e *env) outcome() string {
 	return fmt.Sprintf("%q", all)
 }
 
-func TestAnnotationsOnKafkasPoolsAndPodsChangeHowTheClusterIsReconciled(t *testing.T) {
+func TestAnnotationsForScalingAndRestartsTakeEffect(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ClusterScales, func(t *testing.T, c settings.Case) string {
 		kafka, brokers, controllers := newKafka(), newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController)
@@ -52,7 +52,7 @@ func TestAnnotationsOnKafkasPoolsAndPodsChangeHowTheClusterIsReconciled(t *testi
 	})
 }
 
-func TestOptInAnnotationsEnableSettingsThatAnEarlierReleaseIgnored(t *testing.T) {
+func TestAnnotationsEnableExternalListenersAndMetricsAfterSluiceIsUpgraded(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ClusterOptsIn, func(t *testing.T, c settings.Case) string {
 		e := startedCluster(t, newKafka(), 1, 1)

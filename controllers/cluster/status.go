@@ -21,8 +21,8 @@ import (
 // writeStatuses writes the statuses of the Kafka and its pools. reconcileErr is the error of the reconciliation so far, which
 // the conditions report.
 func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) error {
-	adjustedPlan, changed := r.adjustedPlan(), r.state.Kafka.DeepCopy()
-	adjustedPlan.FillStatus(r.state, r.observed, &changed.Status)
+	actualPlan, changed := r.planWithFailures(), r.state.Kafka.DeepCopy()
+	actualPlan.FillStatus(r.state, r.observed, &changed.Status)
 	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.kafkaConditions(reconcileErr),
 		conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
@@ -34,8 +34,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) 
 	}
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
-		adjustedPlan.FillPoolStatus(pool)
-		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, adjustedPlan.PoolConditions(pool.Name),
+		actualPlan.FillPoolStatus(pool)
+		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, actualPlan.PoolConditions(pool.Name),
 			conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
@@ -63,15 +63,17 @@ func (r *reconciliation) recordEventsAndMetrics() {
 	if !r.plan.LacksPools {
 		r.recordEventOnce(reasonInvalidResource, strings.Join(r.plan.Problems, "; "))
 	}
+	// NotStarted is the error that keeps a new cluster from starting, or nil. ErrKeptDisks means that PVCs of an earlier
+	// cluster still exist, and that a user has to decide what happens to their data.
 	if errors.Is(r.outcome.NotStarted, plan.ErrKeptDisks) {
 		r.recordEventOnce(reasonClusterNotStarted, r.outcome.NotStarted.Error())
 	}
 	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
-		r.recordEventOnce(reasonNobodyMovesReplicas, w.Message)
+		r.recordEventOnce(reasonRebalanceControllerDisabled, w.Message)
 	} else {
-		r.recordEventOnce(reasonNobodyMovesReplicas, "")
+		r.allowEventAgain(reasonRebalanceControllerDisabled)
 	}
-	r.recordEventOnce(reasonStrimziPodSetExists, "")
+	r.allowEventAgain(reasonStrimziPodSetExists)
 	r.recordEventOnce(reasonEntityOperatorRuns, r.state.RemainingEntityOperator())
 	r.recordEventOnce(reasonVersionRefused, r.plan.VersionRefusal())
 	_, reachable := r.observed.Registration.Get()
@@ -130,7 +132,7 @@ func (r *reconciliation) kafkaConditions(reconcileErr error) []apiv1.Condition {
 	if err := r.observed.Registration.Err(); err != nil && r.admin != nil {
 		r.warn(plan.ReasonKafkaUnreachable, "%s", connection.Unreachable(err))
 	}
-	all := r.adjustedPlan().Conditions(r.state, r.observed, reconcileErr, r.warnings)
+	all := r.planWithFailures().Conditions(r.state, r.observed, reconcileErr, r.warnings)
 	if r.pdbBlocksEvictions {
 		all = append(all, plan.Condition(apiv1.ConditionEvictionsWait, plan.ReasonEvictionUnsafe, r.evictions.Message))
 	}
@@ -139,6 +141,7 @@ func (r *reconciliation) kafkaConditions(reconcileErr error) []apiv1.Condition {
 
 // recordNodeIDs writes the node IDs and roles to the statuses of the pools.
 func (r *reconciliation) recordNodeIDs(ctx context.Context) error {
+	// UncommittedPools returns an updated copy of each pool whose status lacks the planned node IDs, roles or cluster ID.
 	for _, changed := range r.plan.UncommittedPools(r.state) {
 		pool, status := r.state.Pool(changed.Name), changed.Status
 		if r.poolErrors[pool.Name] != nil {
@@ -146,14 +149,14 @@ func (r *reconciliation) recordNodeIDs(ctx context.Context) error {
 		}
 		ctrl.LoggerFrom(ctx).Info("Recording the nodes of a pool", "pool", pool.Name, "nodeIds", status.NodeIDs, "before", pool.Status.NodeIDs, "roles", status.Roles)
 		if err := r.objects.PatchStatus(ctx, changed, pool); err != nil {
-			if err := r.skipPool(pool, fmt.Errorf("writing the node IDs to KafkaNodePool %s/%s: %w", pool.Namespace, pool.Name, err)); err != nil {
+			if err := r.skipPoolOrFail(pool, fmt.Errorf("writing the node IDs to KafkaNodePool %s/%s: %w", pool.Namespace, pool.Name, err)); err != nil {
 				return err
 			}
 			continue
 		}
 		r.replacePoolInState(changed)
 	}
-	r.reportUndoneRemovals()
+	r.reportRevertedRemovals()
 	return nil
 }
 
@@ -165,14 +168,14 @@ func (r *reconciliation) replacePoolInState(changed *apiv1.KafkaNodePool) {
 	}
 }
 
-// skipPool handles a failed write to a KafkaNodePool, such as a patch that an admission policy denies. Normally it leaves the
+// skipPoolOrFail handles a failed write to a KafkaNodePool, such as a patch that an admission policy denies. Normally it leaves the
 // pool out of this reconciliation and returns nil, so that the other pools are still reconciled. The skipped pool's Kafka nodes
 // are neither created nor removed until the pool's status can be written.
 //
 // It returns err if the reconciliation cannot continue without the pool:
 //   - The pool was changed since it was read.
 //   - The pool adds or removes KRaft controllers, which every node's configuration lists.
-func (r *reconciliation) skipPool(p *apiv1.KafkaNodePool, err error) error {
+func (r *reconciliation) skipPoolOrFail(p *apiv1.KafkaNodePool, err error) error {
 	if isStaleReadError(err) || !r.plan.SkipPool(r.state, p, &r.changes) {
 		return err
 	}

@@ -58,14 +58,15 @@ type reconciliation struct {
 	// requeueSoon asks for another reconciliation after pollInterval. Steps set it while they wait for a change in Kafka,
 	// which triggers no reconciliation.
 	requeueSoon bool
-	// cordonUnanswered is true if a request to cordon or uncordon a broker got no answer. No automatic rebalance starts or
+	// cordonRequestUnanswered is true if a request to cordon or uncordon a broker got no answer. No automatic rebalance starts or
 	// changes in this reconciliation then. Only a broker's first unanswered request counts, so that a dead broker does not
 	// block rebalances forever.
-	cordonUnanswered bool
+	cordonRequestUnanswered bool
 }
 
-// adjustedPlan returns the plan, adjusted for the parts that the steps could not carry out.
-func (r *reconciliation) adjustedPlan() *plan.Plan { return r.plan.After(r.state, r.outcome) }
+// planWithFailures returns a copy of the plan as it stands after the steps so far. The copy reflects the parts that the steps could
+// not carry out, such as a pod that the API server refused.
+func (r *reconciliation) planWithFailures() *plan.Plan { return r.plan.After(r.state, r.outcome) }
 
 // step is one step of a reconciliation.
 type step struct {
@@ -107,9 +108,9 @@ var steps = []step{
 	{name: "record nodes", do: (*reconciliation).recordNodeIDs, required: true},
 	{name: "create services", do: (*reconciliation).createServices},
 	{name: "request certificates", do: (*reconciliation).requestCertificates, evenIfInvalid: true},
-	{name: "close disruption budget", do: (*reconciliation).closeDisruptionBudget, evenIfInvalid: true},
+	{name: "close disruption budget", do: (*reconciliation).blockEvictions, evenIfInvalid: true},
 	{name: "create nodes", do: (*reconciliation).createNodes, evenIfInvalid: true},
-	{name: "permit formatting", do: (*reconciliation).permitFormatting, evenIfInvalid: true},
+	{name: "permit formatting", do: (*reconciliation).permitDiskFormatting, evenIfInvalid: true},
 	{name: "adopt pods", do: (*reconciliation).adoptPods},
 	{name: "cordon", do: (*reconciliation).applyCordons, evenIfInvalid: true},
 	{name: "configure", do: (*reconciliation).applyDynamicConfigs},
@@ -130,6 +131,7 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 	r.brokerChanges = r.plan.BrokerChanges(r.observed)
 	var failures []error
 	for _, s := range steps {
+		// NotStarted is the error that keeps a new cluster from starting, such as PVCs that remain from an earlier cluster.
 		if r.outcome.NotStarted != nil {
 			break
 		}

@@ -18,13 +18,16 @@ import (
 // Sluice and Strimzi read the same Kafka resources, so both may try to run a cluster. This file handles three cases: Strimzi
 // runs the cluster, both operators try to run it (it is "contested"), and Strimzi may be about to create a new cluster.
 
-// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of Strimzi's objects. It polls, because Strimzi's
-// objects are not watched. When Sluice takes a cluster over, the cluster is down from the moment that Strimzi's last pod is
-// gone, so Sluice must notice that quickly.
+// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of Strimzi's objects. The user has assigned the Kafka
+// to Sluice, so Sluice takes the cluster over once Strimzi's pods are gone. The cluster is down until Sluice notices that, and
+// Strimzi's objects are not watched, so leaveToStrimzi polls.
 func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Result, error) {
 	rec := r.newReconciliation(client.ObjectKeyFromObject(s.Kafka), s)
 	r.pdbGuard.forget(rec.key)
-	err := errors.Join(rec.objects.ChangeAll(ctx, s.ObsoleteParts()), rec.reportSingleWarning(ctx, s.Takeover()))
+	// Delete the ControllerRevisions in which Sluice stored the pods of Kafka nodes that Strimzi runs.
+	deleteErr := rec.objects.ChangeAll(ctx, s.ObsoleteParts())
+	takeoverWarning := s.Takeover() // lists what remains to be done before Sluice can take the cluster over
+	err := errors.Join(deleteErr, rec.reportSingleWarning(ctx, takeoverWarning))
 	return ctrl.Result{RequeueAfter: pollInterval}, err
 }
 
@@ -34,12 +37,13 @@ func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Re
 // KafkaReconciler).
 func (r *reconciliation) reconcileContested(ctx context.Context) (ctrl.Result, error) {
 	r.pdbGuard.forget(r.key)
-	stepsErr := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitFormatting(ctx))
+	stepsErr := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitDiskFormatting(ctx))
 	reportedErr := stepsErr
 	if nameConflicts := r.objects.TakenNames(); nameConflicts != "" {
 		reportedErr = errors.Join(stepsErr, errors.New(nameConflicts))
 	}
-	return ctrl.Result{RequeueAfter: pollInterval}, errors.Join(stepsErr, r.reportSingleWarning(ctx, r.plan.Contest(r.state, reportedErr)))
+	contestedWarning := r.plan.Contest(r.state, reportedErr)
+	return ctrl.Result{RequeueAfter: pollInterval}, errors.Join(stepsErr, r.reportSingleWarning(ctx, contestedWarning))
 }
 
 // reportSingleWarning replaces the Kafka's conditions with a single warning, which is also the reason why the Kafka is not
@@ -54,7 +58,7 @@ func (r *reconciliation) reportSingleWarning(ctx context.Context, w plan.Warning
 	return r.replaceConditions(ctx, all...)
 }
 
-// strimziWait is how long a new cluster waits in case Strimzi creates it.
+// strimziWait is how long Sluice delays the creation of a new cluster, to see whether Strimzi creates the cluster first.
 const strimziWait = time.Minute
 
 // remainingStrimziWait returns how much longer a new cluster waits; the wait is over if the result is not positive. If Strimzi
@@ -76,7 +80,7 @@ func (r *reconciliation) remainingStrimziWait() (time.Duration, error) {
 	return strimziWait - r.opts.Clock.Since(r.history.waitingForStrimziSince), nil
 }
 
-// reportStrimziWait writes the condition that says that a new cluster waits in case Strimzi creates it.
+// reportStrimziWait writes the condition that says why Sluice delays the creation of a new cluster.
 func (r *reconciliation) reportStrimziWait(ctx context.Context, wait time.Duration) error {
 	if wait <= 0 {
 		return nil

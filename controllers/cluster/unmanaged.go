@@ -20,20 +20,22 @@ const noOperatorEventDelay = 2 * time.Minute
 // the Kafka if the Kafka has a status or StrimziPodSets.
 func (r *reconciler) reportIfNoOperator(ctx context.Context, k clusterKey, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	if kafka == nil {
-		r.noOperatorEvents.End(k)
+		r.reportedUnmanagedKafkas.End(k) // forget that an Event was recorded for the deleted Kafka
 		return ctrl.Result{}, nil
 	}
+	// TopicsHandedOver is true if the Kafka's annotations ask Sluice to manage its topics.
 	if kafka.DeletionTimestamp != nil || kafka.TopicsHandedOver() || apiv1.Paused(kafka) || !reflect.ValueOf(kafka.Status).IsZero() {
 		return ctrl.Result{}, nil
 	}
 	if wait := noOperatorEventDelay - r.opts.Clock.Since(kafka.CreationTimestamp.Time); wait > 0 {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	podSets, err := podsets.Of(ctx, r.live.Mapper, r.live.Live, k)
+	apiServer := r.live.Live
+	podSets, err := podsets.Of(ctx, r.live.Mapper, apiServer, k)
 	if err != nil || len(podSets) > 0 {
 		return ctrl.Result{}, err
 	}
-	if r.noOperatorEvents.IsNew(k, string(kafka.UID)) {
+	if r.reportedUnmanagedKafkas.IsNew(k, string(kafka.UID)) {
 		reasonNoOperator.record(r.recorder, kafka, nil, "No operator manages this Kafka. "+
 			"For Strimzi to run it, check that its cluster operator is running and watches this namespace. For Sluice to run it, annotate it: %s",
 			words.Kubectl("annotate", "kafka", []string{kafka.Name}, kafka.Namespace, apiv1.AnnotationSluiceManaged+"=true", "--overwrite"))

@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestUnmanagedKafkaIsReportedOnce(t *testing.T) {
+func TestOneEventIsRecordedWhenNoOperatorManagesAKafka(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		change  func(*apiv1.Kafka)

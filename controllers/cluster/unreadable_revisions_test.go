@@ -58,7 +58,7 @@ func TestUnreadableControllerRevisionIsReportedAndNeverModifiedOrDeleted(t *test
 	}
 }
 
-func TestMissingPodKeepsItsOldSpecAlthoughAnUnreadableControllerRevisionExists(t *testing.T) {
+func TestRecreatedPodKeepsItsSpecEvenIfAnOlderStoredSpecIsCorrupt(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.spoilRevision("c-brokers-0")
@@ -73,7 +73,7 @@ func TestMissingPodKeepsItsOldSpecAlthoughAnUnreadableControllerRevisionExists(t
 	}
 }
 
-func TestPausedConditionNamesAnUnreadableControllerRevision(t *testing.T) {
+func TestPausedClusterExplainsThatACorruptStoredSpecKeepsAPodDown(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")

@@ -19,6 +19,7 @@ import (
 func (r *reconciliation) finishNodeRemovals(ctx context.Context) error {
 	var errs []error
 	var unregistered []int32
+	// Departure has the last steps of a scale-down, for the brokers that are no longer in a pool's status.
 	for _, id := range r.plan.Departure.Unregister {
 		if err := r.unregisterBroker(ctx, id); err != nil {
 			errs = append(errs, err)
@@ -37,6 +38,7 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 	if r.admin == nil {
 		return nil
 	}
+	// Package plan and the messages call dynamic broker configs "options".
 	configNames := r.plan.OptionsToClear(r.state, r.observed, id)
 	ctrl.LoggerFrom(ctx).Info("Unregistering a broker", "broker", id, "clearing", len(configNames))
 	err := r.admin.ClearBrokerConfig(ctx, id, configNames)
@@ -65,9 +67,10 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 // warnOfBrokersWithoutPool warns about each stopped broker that still holds replicas, and that cannot be started again because
 // it belongs to no node pool.
 func (r *reconciliation) warnOfBrokersWithoutPool() {
+	// Restore lists the brokers that should be put back into a pool because they have replicas.
 	for _, broker := range r.plan.Departure.Restore {
-		if r.plan.Restored[broker.ID] != "" {
-			continue
+		if poolName := r.plan.Restored[broker.ID]; poolName != "" {
+			continue // this pool takes the broker back
 		}
 		r.warn(plan.ReasonBrokerWithoutPool, "broker %d is stopped, belongs to no node pool and stays registered: %s. Move its replicas to other brokers, "+
 			"or assign its ID to a pool with the annotation %s", broker.ID, broker.Reason, apiv1.AnnotationNextNodeIDs)

@@ -85,7 +85,7 @@ func concatCAs(data map[string][]byte) []byte {
 
 // readTrustStore reads the CAs of the brokers from a truststore.
 func (l *credentialReader) readTrustStore(data map[string][]byte) error {
-	raw, err := l.readStore(l.TrustStore)
+	raw, err := l.readStoreFile(l.TrustStore)
 	if err != nil {
 		return err
 	}

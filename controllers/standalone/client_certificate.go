@@ -28,6 +28,7 @@ func (l *credentialReader) readClientCertificate(ctx context.Context, data map[s
 	case l.WithoutCertificate:
 		return nil
 	}
+	// Otherwise, use the mounted files. They are optional unless the settings require a client certificate.
 	certificate, err := os.ReadFile(l.pathUnderRoot(clientCertDir, clientCertFile))
 	if errors.Is(err, fs.ErrNotExist) && !l.NeedsCertificate {
 		return nil
@@ -57,7 +58,7 @@ func (l *credentialReader) readClientCertificateSecret(ctx context.Context, data
 
 // readKeyStore reads the client's certificate and key from a keystore.
 func (l *credentialReader) readKeyStore(data map[string][]byte) error {
-	raw, err := l.readStore(l.KeyStore)
+	raw, err := l.readStoreFile(l.KeyStore)
 	if err != nil {
 		return err
 	}

@@ -29,8 +29,9 @@ type credentialReader struct {
 	root string
 }
 
-// Login returns a function that reads the certificates and credentials from the files and Secrets in the settings. The
-// function reads them again on every call. Login fails if a configured keystore or truststore is invalid.
+// Login does not connect to Kafka. It returns a function that reads the TLS and SASL settings for the connection, including
+// the certificates and credentials in the configured files and Secrets. The function reads them again on every call. Login
+// fails if a configured keystore or truststore is invalid.
 func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context.Context) (security.Config, error), error) {
 	l := &credentialReader{TopicOnlyLogin: settings, secrets: secrets}
 	return l.readSecurityConfig, l.checkStores()
@@ -38,6 +39,8 @@ func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context
 
 // readSecurityConfig reads the configured files and Secrets, and returns the TLS and SASL settings for the connection to Kafka.
 func (l *credentialReader) readSecurityConfig(ctx context.Context) (security.Config, error) {
+	// data has the form of a Secret's data. It starts with the security protocol and the SASL settings, and the certificates
+	// are added to it.
 	data := l.Data.Bytes()
 	if l.TLS {
 		if err := errors.Join(l.readTrustedCAs(ctx, data), l.readClientCertificate(ctx, data)); err != nil {
@@ -79,7 +82,8 @@ func (l *credentialReader) pathUnderRoot(elements ...string) string {
 	return filepath.Join(append([]string{l.root}, elements...)...)
 }
 
-func (l *credentialReader) readStore(store options.Store) ([]byte, error) {
+// readStoreFile returns the contents of a keystore or truststore file, without parsing them.
+func (l *credentialReader) readStoreFile(store options.Store) ([]byte, error) {
 	raw, err := os.ReadFile(l.pathUnderRoot(store.Path))
 	if err != nil {
 		return nil, fmt.Errorf("reading a store of certificates: %w", err)

@@ -87,7 +87,7 @@ func namesIn(t *testing.T, bundle []byte) []string {
 	return names
 }
 
-func TestCertificatesAreReadFromTheSamePlacesAsInStrimzi(t *testing.T) {
+func TestTLSCertificatesAreReadFromSecretsKeystoresAndMountedFiles(t *testing.T) {
 	ca, other, own := newKeyPair(t, "ca"), newKeyPair(t, "other"), newKeyPair(t, "me")
 	trusted, err := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{ca.certificate, other.certificate}, "letmein")
 	if err != nil {

@@ -17,9 +17,10 @@ const (
 	stopPollInterval = time.Second
 )
 
-// waitForOperatorToStop waits until the operator's pods have stopped. It fails at once if the operator's Deployment exists and
-// is not being deleted. That happens with tools that ignore Helm's hook annotations, and so run the uninstall Job when they
-// install the chart.
+// waitForOperatorToStop waits until the operator's pods have stopped. The uninstall Job then removes Sluice's finalizers from
+// KafkaTopics, KafkaNodePools and KafkaRebalances, which a running operator would add again. It fails at once if the
+// operator's Deployment exists and is not being deleted. That happens with tools that ignore Helm's hook annotations, and so
+// run the uninstall Job when they install the chart.
 func (r finalizerRemover) waitForOperatorToStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()

@@ -97,8 +97,9 @@ func (r finalizerRemover) removeFromTopics(ctx context.Context) error {
 	return r.removeFromAll(ctx, apiv1.KindKafkaTopic, ownership.removalForTopic)
 }
 
-// removeFromAll removes the finalizers that decide selects from all resources of a kind, and prints warnings and a summary.
-func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, decide func(metav1.Object) finalizerRemoval) error {
+// removeFromAll removes finalizers from all resources of a kind, and prints warnings and a summary. The function removalFor
+// says which finalizers to remove from a resource. The output calls a resource "released" once they are removed.
+func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, removalFor func(metav1.Object) finalizerRemoval) error {
 	var (
 		group                                   errgroup.Group
 		mu                                      sync.Mutex
@@ -108,7 +109,7 @@ func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, decide
 	listErr := r.forEachResource(ctx, kind, func(o *unstructured.Unstructured) {
 		group.Go(func() error {
 			name := fmt.Sprintf("%s %s", kind, client.ObjectKeyFromObject(o))
-			removal, err := r.removeFromResource(ctx, o, decide)
+			removal, err := r.removeFromResource(ctx, o, removalFor)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -141,15 +142,16 @@ func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, decide
 	return errors.Join(listErr, err)
 }
 
-// removeFromResource removes the finalizers that decide selects from one resource, and returns that decision. This works
-// although Sluice's webhooks are down, because the API server does not call them for a change to finalizers alone.
+// removeFromResource removes finalizers from one resource. The function removalFor says which ones, and its result is
+// returned. This works although Sluice's webhooks are down, because the API server does not call them for a change to
+// finalizers alone.
 func (r finalizerRemover) removeFromResource(ctx context.Context, o *unstructured.Unstructured,
-	decide func(metav1.Object) finalizerRemoval,
+	removalFor func(metav1.Object) finalizerRemoval,
 ) (removal finalizerRemoval, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	err = retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		if removal = decide(o); len(removal.finalizers) == 0 {
+		if removal = removalFor(o); len(removal.finalizers) == 0 {
 			return nil
 		}
 		changed := o.DeepCopy()

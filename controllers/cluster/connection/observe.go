@@ -54,8 +54,9 @@ func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, 
 	return observation
 }
 
-// Metadata reads only the registered brokers, the partitions and the quorum. read is metadata.Read, or the stricter
-// metadata.ReadConfirmed. If the broker that answered has stale metadata, the partitions in the result are marked as unknown.
+// Metadata queries Kafka, like Observe, but reads only the registered brokers, the partitions and the quorum. read is
+// metadata.Read, or the stricter metadata.ReadConfirmed. If the broker that answered has stale metadata, the partitions in the
+// result are marked as unknown.
 func Metadata(ctx context.Context, admin Admin, clusterID string, read func(context.Context, metadata.Kafka) (*metadata.View, error)) observed.Cluster {
 	if admin == nil {
 		return notObserved(errNoNodes)
@@ -70,7 +71,7 @@ func Metadata(ctx context.Context, admin Admin, clusterID string, read func(cont
 	return observed.Cluster{Registration: observed.Known(view.Registration), Partitions: observed.From(view.Current()), Quorum: view.Quorum}
 }
 
-// Replicas is Metadata without the quorum.
+// Replicas queries Kafka, and returns the registered brokers and the partitions, which list their replicas.
 //
 // Deprecated: Use Metadata.
 func Replicas(ctx context.Context, admin Admin, clusterID string) (observed.Value[observed.Registration], observed.Value[[]observed.Partition]) {

@@ -140,7 +140,8 @@ func (op recentConfigChange) applyTo(e observed.ConfigEntry, source observed.Con
 		}
 		synonyms = slices.Insert(synonyms, position, observed.ConfigSynonym{Name: op.Name, Value: op.Value, Source: source})
 	}
-	e.Synonyms, e.Awaited = synonyms, true
+	e.Synonyms = synonyms
+	e.Awaited = true // the broker does not report this change yet
 	if len(synonyms) > 0 {
 		e.Value = synonyms[0].Value
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-func TestRecentConfigChangesOverrideStaleValuesThatBrokersReport(t *testing.T) {
+func TestOperatorSeesItsConfigChangesBeforeBrokersReportThem(t *testing.T) {
 	t.Parallel()
 	const option = "log.retention.ms"
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

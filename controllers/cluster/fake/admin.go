@@ -118,7 +118,7 @@ func notRegistered(id int32) error {
 // Close implements Admin.
 func (k *Kafka) Close() {}
 
-// DescribeCluster implements Admin.
+// DescribeCluster implements Admin. It returns the cluster ID and the registered brokers.
 func (k *Kafka) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	err := k.lockAndRecordCall(ctx, Call{Name: "DescribeCluster"})
 	defer k.mu.Unlock()
@@ -226,7 +226,7 @@ func (k *Kafka) MinInSyncReplicas(ctx context.Context, topics []string) (map[str
 
 // UnregisterBroker implements Admin.
 func (k *Kafka) UnregisterBroker(ctx context.Context, id int32) error {
-	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("UnregisterBroker %d", id), Detail: "forget it"})
+	err := k.lockAndRecordCall(ctx, Call{Name: fmt.Sprintf("UnregisterBroker %d", id), Detail: "remove the registration"})
 	defer k.mu.Unlock()
 	if err != nil {
 		return err

@@ -11,6 +11,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// A broker's dynamic configs are kept in two maps. k.dynamicConfigs has the values that Kafka has accepted, and
+// k.configsInEffect has the values that the broker uses and reports. They differ only while a test sets k.ApplyLate, which
+// simulates brokers that are slow to pick up a change.
+
 // minISRConfig cannot be set on individual brokers while eligible leader replicas (ELR, KIP-966) are enabled.
 const minISRConfig = "min.insync.replicas"
 
@@ -31,7 +35,7 @@ func (k *Kafka) BrokerConfig(ctx context.Context, id int32) (observed.Config, er
 			names[n] = true
 		}
 	}
-	for _, configs := range []map[string]string{b.staticConfigs, k.defaultConfigs, k.appliedConfigs[id]} {
+	for _, configs := range []map[string]string{b.staticConfigs, k.defaultConfigs, k.configsInEffect[id]} {
 		for n := range configs {
 			names[n] = true
 		}
@@ -55,7 +59,7 @@ func (k *Kafka) configEntry(b *broker, id int32, name string) observed.ConfigEnt
 			e.Synonyms = append(e.Synonyms, observed.ConfigSynonym{Name: name, Value: value, Source: source})
 		}
 	}
-	value, ok := k.appliedConfigs[id][name]
+	value, ok := k.configsInEffect[id][name]
 	add(value, observed.SourceBroker, ok)
 	value, ok = k.defaultConfigs[name]
 	add(value, observed.SourceDefault, ok)

@@ -30,7 +30,8 @@ func (k *Kafka) cordonedDirs(id int32) map[string]bool {
 	if k.metadataLevel() < cordonLevel || configdef.CompareMetadataVersions(majorMinor(b.version), "4.3") < 0 {
 		return dirs
 	}
-	value, ok := k.appliedConfigs[id][cordonedLogDirsConfig]
+	// A dynamic config takes precedence over the broker's properties file.
+	value, ok := k.configsInEffect[id][cordonedLogDirsConfig]
 	if !ok {
 		value = b.staticConfigs[cordonedLogDirsConfig]
 	}

@@ -45,18 +45,18 @@ type Kafka struct {
 	// ApplyLate keeps brokers from reporting changed dynamic configs until ApplyNow is called. It simulates real Kafka, which
 	// answers as soon as the controller has written a change, possibly before the broker has applied the change.
 	ApplyLate bool
-	// appliedConfigs has the dynamic configs that each broker has applied and reports. With ApplyLate, it lags behind
+	// configsInEffect has the dynamic configs that each broker has applied and reports. With ApplyLate, it lags behind
 	// dynamicConfigs.
-	appliedConfigs map[int32]map[string]string
+	configsInEffect map[int32]map[string]string
 	// replicaBytes is the size of each replica.
 	replicaBytes int64
 }
 
-// GrowTo sets the size of each replica, in bytes.
-func (k *Kafka) GrowTo(bytes int64) {
+// GrowTo makes every replica grow (or shrink) to the given size on disk. It adds no brokers or partitions.
+func (k *Kafka) GrowTo(bytesPerReplica int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.replicaBytes = bytes
+	k.replicaBytes = bytesPerReplica
 }
 
 // broker is a running or stopped broker.
@@ -74,8 +74,8 @@ type broker struct {
 func New() *Kafka {
 	return &Kafka{
 		brokers: map[int32]*broker{}, dynamicConfigs: map[int32]map[string]string{}, defaultConfigs: map[string]string{},
-		appliedConfigs: map[int32]map[string]string{},
-		Now:            time.Now, CallErrs: map[string]error{}, Refused: map[string]bool{}, MinISR: map[string]int{},
+		configsInEffect: map[int32]map[string]string{},
+		Now:             time.Now, CallErrs: map[string]error{}, Refused: map[string]bool{}, MinISR: map[string]int{},
 	}
 }
 
@@ -239,12 +239,12 @@ func (k *Kafka) ApplyNow() {
 }
 
 func (k *Kafka) applyDynamicConfigs(id int32) {
-	k.appliedConfigs[id] = maps.Clone(k.dynamicConfigs[id])
+	k.configsInEffect[id] = maps.Clone(k.dynamicConfigs[id])
 }
 
-// Wrong returns the operator's mistakes: a message for each request that the operator must never have sent, such as
+// Wrong returns what the operator did wrong: a message for each request that the operator must never have sent, such as
 // unregistering a broker that still runs, holds replicas or has dynamic configs.
-func (k *Kafka) Wrong() []string {
+func (k *Kafka) Wrong() (mistakes []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return slices.Clone(k.mistakes)

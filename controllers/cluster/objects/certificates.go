@@ -23,6 +23,8 @@ import (
 // its resources are not watched. Watching Secrets is enough, because cert-manager changes a Secret whenever it issues a
 // certificate.
 func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s *plan.State) error {
+	// r.Certificates says whether the operator may read Secrets and cert-manager's resources. If it may not, cert-manager counts
+	// as not installed.
 	if s.NoCertManager = !r.Certificates; s.NoCertManager {
 		return nil
 	}
@@ -81,10 +83,12 @@ func (r Reader) readUncachedCASecrets(ctx context.Context, k types.NamespacedNam
 		case isStrimziStyleCA(secret, s.Kafka) || isOwnedBy(secret, s.Kafka):
 			s.Secrets[name] = secret
 		default:
+			// The Secret is unrelated to this cluster. Only its name is kept, and its contents are not used.
 			s.UnreadSecrets = append(s.UnreadSecrets, name)
 		}
 	}
-	issuer, _ := brokerconfig.IssuerOf(s.Kafka) // another condition reports the error
+	// The error is ignored here, because package clustercerts checks the issuer too, and reports an invalid one.
+	issuer, _ := brokerconfig.IssuerOf(s.Kafka)
 	if issuer == nil || issuer.CASecret == "" {
 		return nil
 	}
@@ -96,8 +100,8 @@ func (r Reader) readUncachedCASecrets(ctx context.Context, k types.NamespacedNam
 // isStrimziStyleCA reports whether a Secret that is named like one of the cluster's CAs is one that Strimzi would use as that
 // CA. Like Strimzi, it goes by the labels strimzi.io/kind and strimzi.io/cluster. It does not require the Kafka as the owner,
 // because the Secret may be older than the Kafka. Users create their own CAs first
-// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and so may a restore from a
-// backup.
+// (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str). A restore from a backup may
+// also create the Secret before the Kafka.
 //
 // The Secret must have no owner other than the Kafka. The exception is a CA that the Kafka's spec declares as provided by the
 // user. Sluice never writes such a Secret, so its owner may be a tool that copies it from a vault.

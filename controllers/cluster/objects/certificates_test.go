@@ -71,7 +71,7 @@ func TestForeignSecretsAreNotReadAsTheClustersCAs(t *testing.T) {
 	}
 }
 
-func TestNameConflictMessageNeverAdvisesDeletingACA(t *testing.T) {
+func TestUserIsNeverAdvisedToDeleteASecretWhoseNameSluiceNeeds(t *testing.T) {
 	t.Parallel()
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns"}}
 	for secret, want := range map[string]string{

@@ -16,7 +16,7 @@ import (
 
 // The stored cluster has real certificates. The certificate of its clients CA stands in for certificates from another
 // issuer.
-func TestBrokersDoNotChangeToCertificatesThatClientsCannotVerify(t *testing.T) {
+func TestBrokersKeepTheirCertificatesIfClientsCannotVerifyTheNewOnes(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct{ named, mounted, restarts bool }{
 		"the CA is not known":           {},

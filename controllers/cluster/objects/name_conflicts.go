@@ -63,6 +63,8 @@ func isKind(r metav1.OwnerReference, kind string) bool {
 //   - an object without managedFields, such as a cached object.
 func isWrittenBySluice(o client.Object) bool {
 	labels, fields := o.GetLabels(), o.GetManagedFields()
+	// LabelFacts marks the ConfigMap in which Sluice publishes the observed state of Kafka. That ConfigMap has this label
+	// instead of the managed-by label.
 	if labels[apiv1.LabelManagedBy] != apiv1.FieldManager && labels[apiv1.LabelFacts] != "true" {
 		return false
 	}
@@ -104,8 +106,8 @@ func (w *Writer) createIfNameIsFree(ctx context.Context, change plan.Change, cre
 // ensureNameIsUsable returns errNameTaken unless the cluster may use a name. If the name belongs to a ConfigMap that Strimzi
 // wrote for the cluster, it deletes that ConfigMap.
 func (w *Writer) ensureNameIsUsable(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
-	// List by name instead of using Get, so that the operator needs no RBAC permission beyond the list permission of its
-	// caches.
+	// List by name instead of using Get, so that the operator does not need the RBAC verb "get". It already has "list" for its
+	// informers.
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(gvk.GroupVersion().WithKind(gvk.Kind + "List"))
 	err := w.live.List(ctx, list, client.InNamespace(namespace), client.MatchingFields{metav1.ObjectNameField: name})
@@ -138,6 +140,7 @@ func (w *Writer) describeForeignOwner(existing *metav1.PartialObjectMetadata, c 
 	case mayAdopt(existing, w.kafka, c):
 		return ""
 	}
+	// A PVC that is older than the Kafka may hold the data of an earlier cluster with the same name.
 	return fmt.Sprintf("is Strimzi's and older than this Kafka (if it is a disk of this cluster, annotate it with %s=%s)", apiv1.AnnotationClusterID, w.kafka.Status.ClusterID)
 }
 
@@ -195,7 +198,8 @@ func (n *nameConflicts) describeAlternative(kafka *apiv1.Kafka) string {
 	return ", or delete the objects if nobody needs them"
 }
 
-// IsOwn reports whether an existing object belongs to the cluster. If not, it records the conflict for TakenNames.
+// IsOwn reports whether an existing object belongs to the cluster. If not, it records the conflict for the message that
+// TakenNames returns.
 func (w *Writer) IsOwn(kind string, o client.Object) bool {
 	owner := describeOwnerConflict(o, w.kafka.Name)
 	if owner != "" {
@@ -206,4 +210,4 @@ func (w *Writer) IsOwn(kind string, o client.Object) bool {
 
 // TakenNames returns a message that lists the objects that have a name that the cluster needs, but belong to somebody else. It
 // is empty if this Writer has found no such object.
-func (w *Writer) TakenNames() string { return w.conflicts.message(w.kafka) }
+func (w *Writer) TakenNames() (message string) { return w.conflicts.message(w.kafka) }

@@ -27,14 +27,16 @@ import (
 
 // Reader reads the Kubernetes objects of Kafka clusters. Depending on its clients, it reads from caches or from the API server.
 type Reader struct {
-	// Resources reads the custom resources of Strimzi's API, and Objects reads the objects that the operator creates for a
-	// cluster.
-	Resources, Objects client.Reader
+	// Resources reads custom resources: Kafkas, KafkaNodePools and KafkaRebalances.
+	Resources client.Reader
+	// Objects reads the objects of built-in kinds that the operator creates for a cluster, such as pods, PVCs and Services.
+	Objects client.Reader
 	// Live always reads from the API server. It is used for objects that no cache holds.
 	Live client.Reader
 	// Mapper has the kinds that the API server serves.
 	Mapper meta.RESTMapper
-	// Certificates permits reading Secrets and cert-manager's resources.
+	// Certificates is true if the operator is permitted to manage certificates, and so may read Secrets and cert-manager's
+	// resources.
 	Certificates bool
 	// Namespaced is true if the operator has permissions only within namespaces, and so cannot read Kubernetes Nodes.
 	Namespaced bool
@@ -67,8 +69,8 @@ func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*apiv1.Kaf
 	return pools, nil
 }
 
-// Cluster reads everything in Kubernetes that belongs to a Kafka's cluster. It fails if a part cannot
-// be read: an object is missing only if a successful list does not have it.
+// Cluster reads everything in Kubernetes that belongs to a Kafka's cluster. It fails if any read fails, so that an object that
+// could not be read is never mistaken for an object that does not exist.
 func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, error) {
 	k := client.ObjectKeyFromObject(kafka)
 	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, RacksUnreadable: r.Namespaced}
@@ -76,7 +78,7 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if s.Pools, err = r.Pools(ctx, k); err != nil {
 		return nil, err
 	}
-	// Set aside the pools that have this cluster's label, but whose status has the ID of another Kafka cluster.
+	// Move to s.OtherPools the pools that have this cluster's label, but whose status has the ID of another Kafka cluster.
 	s.Pools = slices.DeleteFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		id := p.Status.ClusterID
 		ofOtherCluster := id != "" && kafka.Status.ClusterID != "" && id != kafka.Status.ClusterID
@@ -111,7 +113,10 @@ func (r Reader) readStrimziObjects(ctx context.Context, k types.NamespacedName, 
 		return err
 	}
 	s.StrimziPods, s.HasEntityOperator = pods.Nodes, len(pods.EntityOperator) > 0
-	if s.IsContested() && len(s.Pods) == 0 { // read only when needed, because it fetches whole StrimziPodSets, which are large
+	// A cluster is "contested" if both Sluice and Strimzi try to run it. If Sluice has no pods, find out whether Strimzi has
+	// run the cluster, which the pod count in a StrimziPodSet's status shows. This is read only when needed, because whole
+	// StrimziPodSets are large.
+	if s.IsContested() && len(s.Pods) == 0 {
 		s.PodSetsHadPods, err = podsets.HadPods(ctx, r.Mapper, r.Live, k)
 	}
 	return err
@@ -155,8 +160,10 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	s.Services = indexByName(services.Items, k.Name, false)
 	s.Budgets = indexByName(pdbs.Items, k.Name, false)
 	s.Policies = indexByName(policies.Items, k.Name, false)
+	// s.Trust is the ConfigMap with the CAs that the Kafka nodes trust.
 	s.Trust = indexByName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
 	s.SetRevisions(revisions.Items)
+	// If a webhook removed the annotation that identifies a pod's configuration, put it back on the copy of the pod in memory.
 	s.RestoreRevisions()
 	// The "facts" ConfigMap, in which the operator publishes Kafka's observed state for the admission webhooks, is read by
 	// name. The lists above do not find it, because it has a label of its own instead of the cluster's labels.

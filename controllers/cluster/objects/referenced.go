@@ -18,6 +18,9 @@ import (
 
 // This file reads objects that a cluster depends on, but that do not belong to the operator: Kubernetes Nodes, and the user's
 // ConfigMaps and Secrets. They are not watched, so a change to one of them takes effect at the next periodic reconciliation.
+//
+// The operator may lack the permissions for these reads. If r.Namespaced is true, it has no cluster-wide permissions, and so
+// cannot read Nodes. If r.Certificates is false, it is not permitted to manage certificates, and so does not read Secrets.
 
 // readNodeAddresses reads the addresses of the Kubernetes Nodes that run brokers with a NodePort listener. Such a broker
 // advertises the address of its Node.
@@ -43,7 +46,7 @@ func (r Reader) readCordonedNodes(ctx context.Context, s *plan.State) error {
 	if r.Namespaced || !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), isBlockedByCordon) {
 		return nil
 	}
-	s.CordonedMachines = map[string]bool{}
+	s.CordonedMachines = map[string]bool{} // by Node name; a "machine" is a Kubernetes Node, as opposed to a Kafka node
 	for _, pod := range s.Pods {
 		name := pod.Spec.NodeName
 		if _, known := s.CordonedMachines[name]; known || name == "" {

@@ -88,7 +88,7 @@ func withTodaysLogging(s *plan.State) {
 
 // The plan compares the revisions and hashes of pods, the ConfigMaps of nodes and of CAs, the annotations of PVCs and
 // Certificates, and the Secrets of CAs with its own. If a change has to restart the nodes, say so in docs/guides/upgrade.md.
-func TestClustersOfEarlierReleasesKeepRunningUnchanged(t *testing.T) {
+func TestSluiceUpgradeLeavesRunningClustersUnchanged(t *testing.T) {
 	t.Parallel()
 	for file, encrypted := range map[string]bool{"cluster.jsonl": true, "plain-cluster.jsonl": false} {
 		t.Run(file, func(t *testing.T) {
@@ -178,7 +178,7 @@ func TestClustersOfEarlierReleasesKeepTheirExternalAccessAndMetrics(t *testing.T
 }
 
 // In release 0.3.0, a listener overrode the templates of its Services, and a load balancer could lack the annotations of the others.
-func TestLoadBalancersOfAnEarlierReleaseAreNotChanged(t *testing.T) {
+func TestSluiceUpgradeLeavesExistingLoadBalancersUnchanged(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Fourth, "load-balancer-cluster.jsonl")
 	p, changes := decideReleased(t, s)
@@ -237,7 +237,7 @@ func isOnlyHashed(c plan.Change) bool {
 }
 
 // docs/guides/upgrade.md announces this restart.
-func TestUpgradeFromTheFirstOperatorVersionRestartsNodesButKeepsTheirPVCs(t *testing.T) {
+func TestPodsRestartAndKeepTheirPVCsWhenTheOldestSluiceIsUpgraded(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.First, "cluster.jsonl")
 	p, changes := decideReleased(t, s)
@@ -261,7 +261,7 @@ func TestUpgradeFromTheFirstOperatorVersionRestartsNodesButKeepsTheirPVCs(t *tes
 	}
 }
 
-func TestPVCOfAVolumeRemovedByAnEarlierReleaseIsNotMountedAgain(t *testing.T) {
+func TestOldPVCIsNotRemountedIfAnOlderSluiceRemovedItsVolume(t *testing.T) {
 	t.Parallel()
 	for id, restarts := range map[int64]bool{1: false, 2: true} {
 		s := readReleased(t, stored.Second, "plain-cluster.jsonl")

@@ -21,7 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
-// Writers creates a Writer for each cluster (see For), and holds the state that they all share.
+// Writers is a factory: its method For creates the Writer for one cluster. It also holds the state that all its Writers share.
 type Writers struct {
 	client client.Client
 	// live reads from the API server, bypassing the caches.
@@ -30,7 +30,7 @@ type Writers struct {
 	reservedNames sync.Map
 }
 
-// NewWriters returns writers that share a client, and a reader of the API server.
+// NewWriters returns a factory whose Writers write with c. live must read from the API server, bypassing the caches.
 func NewWriters(c client.Client, live client.Reader) *Writers {
 	return &Writers{client: c, live: live}
 }
