@@ -68,7 +68,7 @@ func (r *reconciliation) reportConfirmedCordons() {
 		if unconfirmed && c.CordonState == brokerconfig.CordonConverged {
 			delete(r.history.unconfirmedCordons, c.ID)
 			if requestedCordon == c.DesiredCordon {
-				r.reportCordon(c, "its configuration says so; the answer to the request was lost")
+				r.reportCordon(c, "Kafka did not answer the request to change cordoned.log.dirs, but the broker reports the new value")
 			}
 		}
 	}

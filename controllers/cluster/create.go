@@ -49,7 +49,7 @@ func remainingPoolWait(p *plan.Plan, s *plan.State, now time.Time) time.Duration
 // healthy.
 func (r *reconciliation) reportPoolWait(ctx context.Context) error {
 	return r.replaceConditions(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
-		"the cluster is created "+controllerPoolWait.String()+" after its last pool of controllers, in case more follow"))
+		"waiting "+controllerPoolWait.String()+" for more controller pools before creating the cluster"))
 }
 
 // createServices creates the Services that give pods their DNS names, the NetworkPolicy, and then the external Services.
@@ -77,7 +77,7 @@ func (r *reconciliation) changeExternalService(ctx context.Context, change plan.
 	if restricted == nil {
 		return err
 	}
-	change.Object, change.Reason = restricted, "its source ranges and its selector do not wait for a refused field"
+	change.Object, change.Reason = restricted, "the full update was refused, so only the source ranges and the selector are updated"
 	return errors.Join(err, r.objects.Change(ctx, change))
 }
 

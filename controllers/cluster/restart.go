@@ -29,7 +29,7 @@ func (r *reconciliation) restartNextNode(ctx context.Context) error {
 	// Unannotated lists the pods that lack the revision annotation, which identifies a pod's configuration.
 	if len(r.state.Unannotated) > 0 {
 		r.warn(plan.ReasonRevisionRemoved, "pods %s: the annotation %s was removed, which identifies their configuration. "+
-			"Exempt them from the policy or webhook that removes it, or changes may restart them once more than needed",
+			"Exempt them from the policy or webhook that removes it, or a change may cause an unnecessary extra restart",
 			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
 	if !r.planWithFailures().NeedsRestart(r.state) {

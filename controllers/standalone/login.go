@@ -86,7 +86,7 @@ func (l *credentialReader) pathUnderRoot(elements ...string) string {
 func (l *credentialReader) readStoreFile(store options.Store) ([]byte, error) {
 	raw, err := os.ReadFile(l.pathUnderRoot(store.Path))
 	if err != nil {
-		return nil, fmt.Errorf("reading a store of certificates: %w", err)
+		return nil, fmt.Errorf("reading the keystore or truststore file: %w", err)
 	}
 	return raw, nil
 }

@@ -36,7 +36,7 @@ func (r finalizerRemover) waitForOperatorToStop(ctx context.Context) error {
 		select {
 		case <-r.Clock.After(stopPollInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("pod %s/%s has not stopped, and would add the finalizers again: delete it first: %w", r.Namespace, pod, ctx.Err())
+			return fmt.Errorf("pod %s/%s has not stopped, and would add Sluice's finalizers to the resources again: delete the pod first: %w", r.Namespace, pod, ctx.Err())
 		}
 	}
 }

@@ -137,7 +137,7 @@ func (r finalizerRemover) removeFromAll(ctx context.Context, kind string, remova
 		fmt.Fprintf(r.Out, "%ss that keep the finalizer of another operator, which has to run to delete them: %d\n", kind, foreignCount)
 	}
 	if err != nil {
-		err = fmt.Errorf("removing the finalizers of %d resources failed, first of %w", failedCount, err)
+		err = fmt.Errorf("removing the finalizers of %d resources failed; the first error is: %w", failedCount, err)
 	}
 	return errors.Join(listErr, err)
 }

@@ -141,7 +141,8 @@ func (w *Writer) describeForeignOwner(existing *metav1.PartialObjectMetadata, c 
 		return ""
 	}
 	// A PVC that is older than the Kafka may hold the data of an earlier cluster with the same name.
-	return fmt.Sprintf("is Strimzi's and older than this Kafka (if it is a disk of this cluster, annotate it with %s=%s)", apiv1.AnnotationClusterID, w.kafka.Status.ClusterID)
+	return fmt.Sprintf("was created by Strimzi before this Kafka and may hold another cluster's data "+
+		"(if it is a disk of this cluster, annotate it with %s=%s)", apiv1.AnnotationClusterID, w.kafka.Status.ClusterID)
 }
 
 func hasClusterLabels(o client.Object, cluster string) bool {
