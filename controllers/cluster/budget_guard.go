@@ -116,7 +116,7 @@ func (g *pdbGuard) check(ctx context.Context, k clusterKey, watchedPDB *openPDB)
 	}
 	writeCtx, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	// For takes the Kafka resource, which a writer needs only to create objects. The PDB already exists.
+	// The argument of For is the Kafka resource, which a writer needs only to create objects. The PDB already exists.
 	return watchedPDB.writers.For(nil).Change(writeCtx,
 		plan.CloseBudget(k.Name, watchedPDB.pdb, watchedPDB.podCount, evictions.Message))
 }

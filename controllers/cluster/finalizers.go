@@ -21,8 +21,7 @@ func (r *reconciliation) addFinalizers(ctx context.Context) error {
 		changed := p.DeepCopy()
 		controllerutil.AddFinalizer(changed, apiv1.FinalizerNodePool)
 		if err := patchFinalizers(ctx, r.objects, changed, p); err != nil {
-			// Leave this pool out of the rest of the reconciliation, or fail if the other pools cannot be reconciled without
-			// it.
+			// Leave this pool out of the rest of the reconciliation, or fail if the other pools depend on it.
 			if err := r.skipPoolOrFail(p, err); err != nil {
 				return err
 			}

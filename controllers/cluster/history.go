@@ -12,8 +12,8 @@ import (
 // history remembers what earlier reconciliations of a cluster observed, sent and reported. It is kept only in memory. After a
 // restart of the operator, waiting periods start over, and Events about ongoing problems are recorded once more.
 type history struct {
-	// earlierObservations has the observations that package plan needs from earlier reconciliations, such as since when a broker that is
-	// being removed has had no replicas.
+	// earlierObservations has what package plan needs from earlier reconciliations, such as since when a broker that is being
+	// removed has had no replicas.
 	earlierObservations plan.Evidence
 	// reportedStates remembers the ongoing states, such as an invalid resource, for which an Event was recorded, so that the
 	// Event is not repeated.

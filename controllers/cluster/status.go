@@ -168,9 +168,9 @@ func (r *reconciliation) replacePoolInState(changed *apiv1.KafkaNodePool) {
 	}
 }
 
-// skipPoolOrFail handles a failed write to a KafkaNodePool, such as a patch that an admission policy denies. Normally it leaves the
-// pool out of this reconciliation and returns nil, so that the other pools are still reconciled. The skipped pool's Kafka nodes
-// are neither created nor removed until the pool's status can be written.
+// skipPoolOrFail handles a failed write to a KafkaNodePool, such as a patch that an admission policy denies. Normally it
+// leaves the pool out of this reconciliation and returns nil, so that the other pools are still reconciled. The skipped pool's
+// Kafka nodes are neither created nor removed until the pool's status can be written.
 //
 // It returns err if the reconciliation cannot continue without the pool:
 //   - The pool was changed since it was read.
