@@ -17,9 +17,10 @@ const (
 	stopPollInterval = time.Second
 )
 
-// waitForOperatorToStop waits until the operator's pods have stopped. It fails at once if the operator's Deployment exists and
-// is not being deleted. That happens with tools that ignore Helm's hook annotations, and so run the uninstall Job when they
-// install the chart.
+// waitForOperatorToStop waits until the operator's pods have stopped. The uninstall Job then removes Sluice's finalizers from
+// KafkaTopics, KafkaNodePools and KafkaRebalances, which a running operator would add again. It fails at once if the
+// operator's Deployment exists and is not being deleted. That happens with tools that ignore Helm's hook annotations, and so
+// run the uninstall Job when they install the chart.
 func (r finalizerRemover) waitForOperatorToStop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
@@ -35,7 +36,7 @@ func (r finalizerRemover) waitForOperatorToStop(ctx context.Context) error {
 		select {
 		case <-r.Clock.After(stopPollInterval):
 		case <-ctx.Done():
-			return fmt.Errorf("pod %s/%s has not stopped, and would add the finalizers again: delete it first: %w", r.Namespace, pod, ctx.Err())
+			return fmt.Errorf("pod %s/%s has not stopped, and would add Sluice's finalizers to the resources again: delete the pod first: %w", r.Namespace, pod, ctx.Err())
 		}
 	}
 }
