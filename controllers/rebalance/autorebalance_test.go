@@ -61,7 +61,7 @@ func TestReplacingANodePoolCopiesEachReplicaOnceWithinItsZone(t *testing.T) {
 	}
 }
 
-func TestReplacedBrokersAreNotEmptiedUntilANewBrokerStartsInTheirZone(t *testing.T) {
+func TestLeavingBrokersAreNotEmptiedUntilAReplacementStartsInTheirZone(t *testing.T) {
 	t.Parallel()
 	e := newScaledEnv(t)
 	e.spreadOver("a", "b", "c")

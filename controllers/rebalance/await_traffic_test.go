@@ -34,7 +34,7 @@ func (e *env) windowOf(r *apiv1.KafkaRebalance) time.Duration {
 	return result.Traffic.Window.Length()
 }
 
-func TestTrafficAwareRebalanceWaitsForSamplesAndSamplingStopsWhenItEnds(t *testing.T) {
+func TestTrafficIsSampledOnlyWhileARebalanceNeedsIt(t *testing.T) {
 	e := newEnv(t, newRebalance("r", apiv1.AnnotationTraffic, "true"))
 	s := e.sampled()
 	for range 5 {
@@ -98,7 +98,7 @@ func TestRebalanceReportsTrafficThatCannotBeMeasured(t *testing.T) {
 	}
 }
 
-func TestReplicaMovesUseALongerTrafficAverageThanLeaderChanges(t *testing.T) {
+func TestReplicasAreBalancedByHourlyTrafficAndLeadersByRecentTraffic(t *testing.T) {
 	removal := newRebalance("removal")
 	removal.Spec.Mode, removal.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{1}
 	e := newEnv(t, removal, newRebalance("r", apiv1.AnnotationTraffic, "false"))
@@ -117,7 +117,7 @@ func TestReplicaMovesUseALongerTrafficAverageThanLeaderChanges(t *testing.T) {
 	}
 }
 
-func TestRebalanceMakesADemotedBrokerThePreferredLeaderOfNoPartition(t *testing.T) {
+func TestRebalanceNeverMakesADemotedBrokerAPreferredLeader(t *testing.T) {
 	for name, proposedFirst := range map[string]bool{"demoted before the proposal": false, "demoted after it": true} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, newRebalance("r", apiv1.AnnotationRebalanceAutoApproval, "true"))

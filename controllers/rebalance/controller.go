@@ -40,6 +40,7 @@ const (
 // Controller executes KafkaRebalances while this operator pod holds the leader lease. It also runs the other reconcilers of
 // this package.
 type Controller struct {
+	// env has the clients, the locks and the clock that all reconcilers share.
 	env                  driver.Env
 	cached               cache.Cache
 	minImbalanceDuration time.Duration
@@ -50,6 +51,7 @@ type Controller struct {
 // dialStrimzi creates them for clusters that Strimzi runs.
 func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
 	opts = opts.withDefaults()
+	// opts.ImbalanceFor is how long the brokers' traffic must be uneven before partition leaders are changed.
 	return mgr.Add(&Controller{cached: mgr.GetCache(), minImbalanceDuration: opts.ImbalanceFor, onlyHealth: opts.OnlyHealth, env: driver.Env{
 		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(), Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
 		Dial: dial, DialStrimzi: dialStrimzi, CruiseControl: opts.CruiseControl, Locks: opts.Locks, Metrics: opts.Metrics, Clock: opts.Clock,
@@ -62,6 +64,7 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // Start implements manager.Runnable. It is called once this operator pod is the leader, so nothing is watched before that. It
 // returns after all reconcilers have stopped.
 func (c *Controller) Start(ctx context.Context) error {
+	// Wait until the API server serves the three kinds, which means that their CRDs are installed.
 	checkCRDsInstalled := func() error {
 		return served.Find(c.env.Mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
 	}
@@ -71,7 +74,8 @@ func (c *Controller) Start(ctx context.Context) error {
 	measurements := sampler.NewMeasurements(c.env.Clock)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
-		return c.runReconciler(ctx, "health", monitor.New(&c.env, !c.onlyHealth), c.healthSources())
+		includesStrimziClusters := !c.onlyHealth
+		return c.runReconciler(ctx, "health", monitor.New(&c.env, includesStrimziClusters), c.healthSources())
 	})
 	if c.onlyHealth {
 		return group.Wait()

@@ -79,7 +79,7 @@ func TestUnknownBrokerMakesACruiseControlRebalanceNotReady(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "Broker [99] does not exist")
 }
 
-func TestSlowOrLostAnswerDoesNotRepeatTheCruiseControlRequest(t *testing.T) {
+func TestSluiceStartsNoDuplicateTaskWhenCruiseControlRespondsLateOrNever(t *testing.T) {
 	for name, fault := range map[string]stub.Fault{"it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
@@ -158,7 +158,7 @@ func TestRebalanceWaitsWhileCruiseControlRunsAnotherTask(t *testing.T) {
 	e.wantEmptied("it", 2)
 }
 
-func TestRebalanceIsNotReadyIfSomeoneElseStopsCruiseControl(t *testing.T) {
+func TestRebalanceFailsIfSomeoneElseStopsItsCruiseControlTask(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.must(e.remote.Stop(t.Context()))
@@ -184,7 +184,7 @@ func TestBuiltinEngineDoesNotTakeOverFromAnUnreachableCruiseControl(t *testing.T
 	e.wantEmptied("it", 1)
 }
 
-func TestUnreachableCruiseControlDoesNotBlockADeletion(t *testing.T) {
+func TestKafkaRebalanceCanBeDeletedWhenCruiseControlIsUnreachable(t *testing.T) {
 	for _, fault := range []stub.Fault{{Down: true}, {Hung: true}} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 		e.untilInFlight("it")
@@ -197,7 +197,7 @@ func TestUnreachableCruiseControlDoesNotBlockADeletion(t *testing.T) {
 	}
 }
 
-func TestDeletionFinishesAlthoughCruiseControlCalculatesForever(t *testing.T) {
+func TestKafkaRebalanceCanBeDeletedWhenCruiseControlHangsWhilePlanning(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{Hung: true})
@@ -302,7 +302,7 @@ func TestSpecGoalsArePassedToCruiseControl(t *testing.T) {
 	e.wantCondition("it", apiv1.RebalanceProposalReady, "", "Cruise Control proposes")
 }
 
-func TestUnreachableCruiseControlDoesNotBlockAStop(t *testing.T) {
+func TestKafkaRebalanceCanBeStoppedWhenCruiseControlIsUnreachable(t *testing.T) {
 	for says, fault := range map[string]stub.Fault{"may still be moving": {Down: true}, "restart it": {Hung: true}} {
 		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 		e.untilInFlight("it")
@@ -328,7 +328,7 @@ func TestRebalanceIsNotReadyIfCruiseControlFinishesWithoutEmptyingTheDisk(t *tes
 }
 
 // The operator has not received the answer with the moves, or no longer knows it.
-func TestCruiseControlMovesAreVerifiedAfterARestartOrALostAnswer(t *testing.T) {
+func TestCruiseControlRebalanceIsVerifiedEvenIfTheOperatorMissesTheResponse(t *testing.T) {
 	for name, fault := range map[string]stub.Fault{"after a restart": {}, "it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
@@ -350,14 +350,14 @@ func TestCruiseControlMovesAreVerifiedAfterARestartOrALostAnswer(t *testing.T) {
 	}
 }
 
-func TestRebalanceReportsGoalUnknownIfCruiseControlDoesNotListItsMoves(t *testing.T) {
+func TestRebalanceCannotBeVerifiedIfCruiseControlDoesNotListItsMoves(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
 	e.until("it", apiv1.RebalanceRebalancing)
 	e.balancer.Fail(stub.Fault{LongList: true})
 	e.wantUnreached("it", "GoalUnknown", "does not list the moves")
 }
 
-func TestCruiseControlScalingIsRefusedWhileAnotherBrokerIsCordoned(t *testing.T) {
+func TestCruiseControlCannotAddOrRemoveBrokersWhileAnUnrelatedBrokerIsCordoned(t *testing.T) {
 	for mode, broker := range map[string]int64{apiv1.ModeRemoveBrokers: 0, apiv1.ModeAddBrokers: 2} {
 		r := newRemoval("it", broker)
 		r.Spec.Mode = mode
@@ -445,7 +445,7 @@ func TestCruiseControlRebalanceReportsWhyAReassignmentHasStalled(t *testing.T) {
 	}
 }
 
-func TestCruiseControlRebalanceWarnsIfWriteBurstsOutpaceAReassignment(t *testing.T) {
+func TestCruiseControlRebalanceWarnsWhenProducersWriteFasterThanReplicasAreCopied(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.kafka.Delete("orders")
 	e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)

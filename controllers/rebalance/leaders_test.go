@@ -145,7 +145,7 @@ func (e *keeperEnv) told(want string) {
 	}
 }
 
-func TestLeaderControllerIgnoresAKafkaWithoutDemoteOrKeepBalancedAnnotation(t *testing.T) {
+func TestPartitionLeadersAreLeftAloneWithoutTheDemoteOrKeepBalancedAnnotation(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		if after, err := e.once(); after != 0 || err != nil || len(e.writes)+len(e.kafka.Calls()) > 0 {
 			t.Errorf("again after %v, error %v, writes %q, calls %v", after, err, e.writes, e.kafka.Calls())
@@ -153,7 +153,7 @@ func TestLeaderControllerIgnoresAKafkaWithoutDemoteOrKeepBalancedAnnotation(t *t
 	})
 }
 
-func TestBrokerStaysDemotedUntilTheAnnotationIsRemoved(t *testing.T) {
+func TestBrokerStaysDemotedUntilTheDemoteAnnotationIsRemoved(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		e.set(apiv1.AnnotationDemote, "1")
 		e.pass(time.Minute)
@@ -230,7 +230,7 @@ func TestNoBrokerIsDemotedIfTheDemotionCannotBeSavedInAConfigMap(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingReportsConsumerGroupsThatItMayNotDescribe(t *testing.T) {
+func TestLeaderBalancingWarnsWhenACLsHideConsumerGroups(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.blindSpots = []traffic.BlindSpot{{Reason: traffic.HiddenGroups}}
 	e.overload("events")
@@ -244,7 +244,7 @@ func TestLeaderBalancingReportsConsumerGroupsThatItMayNotDescribe(t *testing.T) 
 
 // The controller has ended another tool's reassignment, but for three more seconds the brokers show the old and the
 // new replica together.
-func TestLeaderChangeCopiesNoDataAfterAnotherToolsReassignment(t *testing.T) {
+func TestDemotionDoesNotUndoAReassignmentWhenBrokerMetadataIsStale(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<33)
 	for id := range int32(3) {
@@ -266,7 +266,7 @@ func TestLeaderChangeCopiesNoDataAfterAnotherToolsReassignment(t *testing.T) {
 	}
 }
 
-func TestLeaderChangeLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
+func TestDemotionLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<35)
 	e.kafka.SetLists("theirs", "*", "*")
@@ -288,7 +288,7 @@ func TestLeaderChangeLeavesOtherReassignmentsAndThrottlesAlone(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingKeepsAUsersKafkaRebalanceOnANameConflict(t *testing.T) {
+func TestSluiceDoesNotDeleteAKafkaRebalanceThatOnlySharesTheNameOfItsOwn(t *testing.T) {
 	e := newKeeperEnv(newEnv(t, newRebalance(offered)), nil)
 	e.createTopic("single", 1)
 	e.overload("single")
@@ -374,7 +374,7 @@ func (e *keeperEnv) awaitOffer() {
 	}
 }
 
-func TestLeaderBalancingProposesAReplicaMoveOnlyOnce(t *testing.T) {
+func TestSluiceProposesOneRebalanceWhenChangingLeadersCannotEvenOutTraffic(t *testing.T) {
 	withEitherOperator(t, func(_ *testing.T, e *keeperEnv) {
 		e.awaitOffer()
 		e.staysQuiet(3 * lasts)
@@ -422,7 +422,7 @@ func TestLeaderBalancingWithdrawsAnOutdatedProposal(t *testing.T) {
 	}
 }
 
-func TestLeaderChangePreservesAConcurrentChangeOfTheThrottleRate(t *testing.T) {
+func TestDemotionKeepsAThrottleRateThatIsChangedConcurrently(t *testing.T) {
 	rate := int64(1 << 20)
 	set := observed.ThrottleRates{Leader: &rate, Follower: &rate}
 	for name, c := range map[string]struct{ before, after observed.ThrottleRates }{"set": {after: set}, "removed": {before: set}} {

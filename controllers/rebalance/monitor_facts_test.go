@@ -43,7 +43,7 @@ func (m *monitored) facts() facts.Cluster {
 	return published
 }
 
-func TestMonitorPublishesTheReplicasAndDiskUsageOfStrimziBrokers(t *testing.T) {
+func TestSluiceWritesTheDiskUsageOfStrimziBrokersToAConfigMap(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	m.run(0)
 	published := m.facts()
@@ -63,7 +63,7 @@ func TestMonitorPublishesTheReplicasAndDiskUsageOfStrimziBrokers(t *testing.T) {
 	}
 }
 
-func TestBrokerUsageConfigMapOfAnIdleClusterIsRenewedRarelyButNeverExpires(t *testing.T) {
+func TestPublishedDiskUsageStaysValidWithFewWritesWhenTheClusterIsIdle(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	for end := m.clock.Now().Add(2 * time.Hour); m.clock.Now().Before(end); {
 		if m.run(0); !m.facts().ExpiresAt.After(m.clock.Now().Add(time.Minute)) {
@@ -75,7 +75,7 @@ func TestBrokerUsageConfigMapOfAnIdleClusterIsRenewedRarelyButNeverExpires(t *te
 	}
 }
 
-func TestBrokerUsageConfigMapExpiresWhileKafkaIsUnreachable(t *testing.T) {
+func TestPublishedDiskUsageExpiresWhileKafkaIsUnreachable(t *testing.T) {
 	m := monitoredBesideStrimzi(t)
 	m.want(health.Healthy)
 	m.undialled = errors.New("connection refused")
@@ -91,7 +91,7 @@ func TestBrokerUsageConfigMapExpiresWhileKafkaIsUnreachable(t *testing.T) {
 	}
 }
 
-func TestMonitorOverwritesAnExistingBrokerUsageConfigMapOnlyIfItHasSluicesLabel(t *testing.T) {
+func TestPublishingDiskUsageOverwritesAConfigMapOnlyIfSluiceLabeledIt(t *testing.T) {
 	for isFacts, labels := range map[bool]map[string]string{true: facts.Labels("my-cluster"), false: nil} {
 		m := monitoredBesideStrimzi(t)
 		const left = `{"observedAt": "2026-01-01T00:00:00Z", "brokers": []}`

@@ -31,7 +31,7 @@ func machineRisk(r health.Record) string {
 	return ""
 }
 
-func TestHealthReportsAllReplicasOnOneKubernetesNodeAsARiskUntilAPodMoves(t *testing.T) {
+func TestReplicasSharingAKubernetesNodeAreReportedAsARisk(t *testing.T) {
 	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
 		e.schedule("node-a", "node-a", "node-b")
 		if risk := machineRisk(e.monitored().want(health.Healthy)); !strings.Contains(risk, "machine node-a") || !strings.Contains(risk, "30 partitions") {
@@ -61,7 +61,7 @@ func (r withoutPods) List(ctx context.Context, list client.ObjectList, opts ...c
 	return r.Reader.List(ctx, list, opts...)
 }
 
-func TestHealthKeepsReportingASingleNodeRiskWhilePodsCannotBeListed(t *testing.T) {
+func TestRiskOfReplicasSharingAKubernetesNodeIsKeptWhenListingPodsFails(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.schedule("node-a", "node-a", "node-b")
 	e.monitored().want(health.Healthy)

@@ -74,7 +74,7 @@ func (m *monitored) want(state health.State, events ...string) health.Record {
 	return record
 }
 
-func TestHealthConfigMapIsNotRewrittenAfterAnOperatorRestartIfNothingChanged(t *testing.T) {
+func TestOperatorRestartDoesNotRewriteAnUnchangedHealthReport(t *testing.T) {
 	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
 		e.kafka.Create("scratch", [][]int32{{2}}, 1000)
 		e.kafka.Write("orders", 0, 1_000_000)
@@ -116,7 +116,7 @@ func TestOfflinePartitionIsReportedOnceAndKeepsItsStartTimeAcrossOperatorRestart
 	}
 }
 
-func TestWithoutAnActiveControllerTheClusterIsUnavailableAndTheControllersAreNamed(t *testing.T) {
+func TestHealthReportListsTheControllerPodsWhenNoControllerIsActive(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Roles = append(p.Spec.Roles, apiv1.RoleController) })
 	e.kafka.Fail(func(call simulated.Call) (f simulated.Fault) {
@@ -147,7 +147,7 @@ func TestHealthBecomesUnknownOnlyIfObservingKafkaKeepsFailing(t *testing.T) {
 	}
 }
 
-func TestHealthIsUnknownIfTopicsAreHiddenOrTheClusterIDDiffers(t *testing.T) {
+func TestHealthIsUnknownIfACLsHideTopicsOrBrokersBelongToAnotherCluster(t *testing.T) {
 	for _, change := range []func(*env){
 		func(e *env) { e.kafka.Hide("orders", true) },
 		func(e *env) { e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = "another" }) },
@@ -181,7 +181,7 @@ func TestHealthConfigMapAndMetricsAreRemovedWhenSluiceStopsMonitoringAStrimziClu
 	}
 }
 
-func TestForeignOrUnreadableHealthConfigMapIsKeptAndHealthMetricsAreStillExported(t *testing.T) {
+func TestHealthMetricsAreExportedEvenIfTheReportCannotBeStored(t *testing.T) {
 	for _, owners := range [][]metav1.OwnerReference{nil, {records.OwnerReference(apiv1.KindKafka, newKafka())}} {
 		m := newEnv(t, &corev1.ConfigMap{
 			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: healthConfigMap, OwnerReferences: owners}, Data: map[string]string{"state": "Splendid"},

@@ -146,7 +146,7 @@ func TestEveryKindOfRebalanceHandlesStopsPausesAndFailures(t *testing.T) {
 }
 
 // What the second mover does to the first is derived from their states alone, and compared with the table of priorities.
-func TestConcurrentRebalancingOperationsWaitInterruptOrRunTogetherByPriority(t *testing.T) {
+func TestPriorityDecidesWhichOfTwoConcurrentRebalancesRunsFirst(t *testing.T) {
 	for where, besideStrimzi := range map[string]bool{"alone": false, "beside Strimzi": true} {
 		// Cruise Control excludes the builtin engine, and the command is not part of the operator.
 		movers := slices.DeleteFunc(allMovers(), func(m mover) bool {
@@ -170,7 +170,7 @@ func TestConcurrentRebalancingOperationsWaitInterruptOrRunTogetherByPriority(t *
 	}
 }
 
-func TestCLIAndOperatorWaitForEachOthersReplicaMovesButNotForDemotions(t *testing.T) {
+func TestCLIAndOperatorDoNotMoveReplicasAtTheSameTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		first, second mover
 		want          moves.Priority
@@ -216,7 +216,7 @@ func (w *world) runPair(first, second mover, want moves.Priority) {
 	}
 }
 
-func TestBrokerDemotionDuringAScalingCoversNewTopicsAndDoesNotInterruptTheScaling(t *testing.T) {
+func TestDemotingABrokerDoesNotInterruptARunningScaleDown(t *testing.T) {
 	w := newWorld(t, true, apiv1.EngineBuiltin)
 	w.begin(scaling())
 	plan := w.data(ownConfigMap)["plan"]
@@ -238,7 +238,7 @@ func TestBrokerDemotionDuringAScalingCoversNewTopicsAndDoesNotInterruptTheScalin
 }
 
 // Kafka refuses to reorder the partitions that still have a replica on the cordoned broker.
-func TestADemotionWaitsWithoutAWarningForPartitionsThatAScaleDownWillMove(t *testing.T) {
+func TestDemotionWaitsQuietlyWhileAScaleDownMovesItsPartitions(t *testing.T) {
 	w := newWorld(t, true, apiv1.EngineBuiltin)
 	w.kafka.Create("queued", slices.Repeat([][]int32{{demotedBroker, leavingBroker}}, 8), 3e9)
 	w.kafka.Cordon(leavingBroker, "*")

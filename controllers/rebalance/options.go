@@ -32,7 +32,8 @@ type Options struct {
 	Locks *moves.Locks
 	// Metrics receives the metrics of the controller. If it is nil, none are exported.
 	Metrics *metrics.Rebalance
-	// ImbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
+	// ImbalanceFor is a minimum duration, like "for" in a Prometheus alert: partition leaders are changed only after the
+	// brokers' traffic has been uneven for this long. Zero means half an hour.
 	ImbalanceFor time.Duration
 	// Clock is the source of time; the real clock if nil.
 	Clock clock.Clock

@@ -33,7 +33,7 @@ func (e *env) wantWarning(name, reason, says string) {
 	}
 }
 
-func TestBrokerRemovalBlockedByFullDisksOrACordonEndsNotReadyWithTheCause(t *testing.T) {
+func TestBrokerRemovalFailsWithTheCauseWhenOtherBrokersAreFullOrCordoned(t *testing.T) {
 	for cause, prepare := range map[string]func(*simulated.Cluster){
 		"too full": func(c *simulated.Cluster) {
 			c.Add(simulated.Broker{ID: 3, LogDirs: []simulated.LogDir{{Path: "/d", Total: 60e9}}})

@@ -22,7 +22,7 @@ func (e *env) inLaterFormat(name string) (before, after string) {
 	return before, fmt.Sprintf("%x", sha256.Sum256(cm.BinaryData[partKey]))
 }
 
-func TestUnreadableProposalIsKeptUntilItsUserDeletesIt(t *testing.T) {
+func TestProposalInANewerFormatIsKeptUntilItsConfigMapIsDeleted(t *testing.T) {
 	for _, engine := range []string{apiv1.EngineBuiltin, apiv1.EngineCruiseControl} {
 		t.Run(engine, func(t *testing.T) {
 			e := newEnvWith(t, engine, newRemoval("it", 0))
@@ -56,7 +56,7 @@ func (e *strimziEnv) editRecord(key, value string) {
 	e.must(e.store.Update(e.user(), cm))
 }
 
-func TestScalingProposalStoredByANewerSluiceVersionIsKeptAndReported(t *testing.T) {
+func TestSluiceWarnsAndKeepsAScaleDownPlanStoredInANewerFormat(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")
@@ -70,7 +70,7 @@ func TestScalingProposalStoredByANewerSluiceVersionIsKeptAndReported(t *testing.
 	}
 }
 
-func TestUnreadableStateConfigMapOfAStrimziScalingIsNotOverwritten(t *testing.T) {
+func TestSluiceDoesNotOverwriteItsConfigMapWhenAValueIsUnknown(t *testing.T) {
 	for _, key := range []string{"state", "plan", "knownBrokers", "brokers", "requestState"} {
 		t.Run(key, func(t *testing.T) {
 			e := newEvenEnv(t)

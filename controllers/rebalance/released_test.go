@@ -73,7 +73,7 @@ func TestCruiseControlProposalFromAnEarlierSluiceVersionCanBeApproved(t *testing
 	e.finishReleased(1)
 }
 
-func TestStrimziScalingFromAnEarlierSluiceVersionIsFinished(t *testing.T) {
+func TestSluiceFinishesEmptyingAStrimziBrokerAfterASluiceUpgrade(t *testing.T) {
 	e := newStrimziEnv(t)
 	for _, cm := range stored.Objects[corev1.ConfigMap](t, stored.Second, "strimzi-scaling.jsonl") {
 		cm.ResourceVersion = ""

@@ -16,7 +16,7 @@ import (
 
 // Release 0.3.0 stores when each state began. `sluice status` shows these times, so an upgrade must not reset them.
 
-func TestDemotionAndLeaderBalancingStateFromAnEarlierSluiceVersionKeepsItsTimestamps(t *testing.T) {
+func TestUpgradePreservesWhenDemotionAndLeaderBalancingBegan(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.restoreConfigMapsOf(stored.Fourth, "leaders.jsonl")
 	want := leadership.Record{

@@ -93,7 +93,7 @@ func TestRebalanceRequestFromAnEarlierSluiceVersionStillWaitsForApproval(t *test
 	}
 }
 
-func TestRunningRebalanceRequestFromAnEarlierSluiceVersionIsFinished(t *testing.T) {
+func TestRebalanceRequestedByAnnotationContinuesAfterASluiceUpgrade(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("request-running.jsonl")
 	s := e.releasedScaling()
@@ -108,7 +108,7 @@ func TestRunningRebalanceRequestFromAnEarlierSluiceVersionIsFinished(t *testing.
 	e.settled("in the end")
 }
 
-func TestScaleDownFromAnEarlierSluiceVersionKeepsItsTargetBrokersAndFinishes(t *testing.T) {
+func TestRunningScaleDownKeepsItsDestinationBrokersAfterASluiceUpgrade(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("strimzi-scaling.jsonl")
 	if diff := cmp.Diff([]int32{0, 2}, e.releasedScaling().Operation.Among); diff != "" {
@@ -120,7 +120,7 @@ func TestScaleDownFromAnEarlierSluiceVersionKeepsItsTargetBrokersAndFinishes(t *
 	}
 }
 
-func TestBrokerDemotedByAnEarlierSluiceVersionGetsItsLeadersBack(t *testing.T) {
+func TestBrokerRegainsLeadershipWhenADemotionStoredByAnOlderSluiceIsLifted(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
 	e.kafka.Delete("events")
 	e.kafka.Create("events", slices.Repeat([][]int32{{0, 1, 2}, {2, 0, 1}}, 15), 1<<30)
@@ -134,7 +134,7 @@ func TestBrokerDemotedByAnEarlierSluiceVersionGetsItsLeadersBack(t *testing.T) {
 	}
 }
 
-func TestLeaderBalancingCooldownStartedByAnEarlierSluiceVersionContinues(t *testing.T) {
+func TestLeaderBalancingKeepsItsCooldownAfterASluiceUpgrade(t *testing.T) {
 	e := newKeeperEnv(newEnvAt(t, afterRelease, apiv1.EngineBuiltin), nil)
 	e.restoreConfigMaps("leaders-changed.jsonl")
 	changed := e.releasedRecord().ChangedAt
@@ -143,7 +143,7 @@ func TestLeaderBalancingCooldownStartedByAnEarlierSluiceVersionContinues(t *test
 	e.says("balance", "pausing until "+changed.Add(lasts).Format(time.RFC3339))
 }
 
-func TestLeaderBalancingProposalFromAnEarlierSluiceVersionIsNotRepeatedAndCanBeApproved(t *testing.T) {
+func TestProposalForUnevenTrafficCanBeApprovedAfterASluiceUpgrade(t *testing.T) {
 	e := newKeeperEnv(withReleasedRebalance(t, apiv1.EngineBuiltin, "leaders-offer.jsonl"), nil)
 	if offered := e.releasedRecord().OfferedAt; afterRelease.Sub(offered) != time.Minute {
 		t.Fatalf("the time of the offer is read as %s", offered)
@@ -168,14 +168,14 @@ func TestLeaderOnlyProposalFromAnEarlierSluiceVersionCanBeApproved(t *testing.T)
 }
 
 // Only the recorded moves can show that a full rebalance of Cruise Control has reached its goal.
-func TestFullCruiseControlRebalanceFromAnEarlierSluiceVersionEndsReady(t *testing.T) {
+func TestCruiseControlCompletesAFullRebalanceProposedBeforeASluiceUpgrade(t *testing.T) {
 	e := withReleasedRebalance(t, apiv1.EngineCruiseControl, "rebalance-cruise-control.jsonl")
 	if e.approveReleased("it"); e.held(2) == 0 {
 		t.Error("the empty broker has no replica")
 	}
 }
 
-func TestScaleDownFromAnEarlierSluiceVersionIsNotPlannedAgain(t *testing.T) {
+func TestRunningScaleDownIsNotReplannedAfterASluiceUpgrade(t *testing.T) {
 	const file = "scale-down.jsonl"
 	e := newScaledEnv(t, stored.Objects[apiv1.KafkaRebalance](t, stored.Third, file)[0])
 	e.restoreConfigMaps(file)

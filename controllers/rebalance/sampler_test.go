@@ -82,7 +82,7 @@ func (s sampled) wantNothingKept() {
 	}
 }
 
-func TestTrafficIsNotSampledForAPlainKafkaRebalanceOrATemplate(t *testing.T) {
+func TestTrafficIsNotSampledForATemplateOrWithoutTheTrafficAnnotation(t *testing.T) {
 	e := newEnv(t, newRebalance("plain"), newRebalance("template", apiv1.AnnotationTraffic, "true", apiv1.AnnotationRebalanceTemplate, "true"))
 	s := e.sampled()
 	if s.run(time.Minute); len(e.kafka.Calls()) > 0 {

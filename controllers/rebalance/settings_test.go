@@ -34,7 +34,7 @@ func strimziEnvOf(t *testing.T, c settings.Case) *strimziEnv {
 	return e
 }
 
-func TestEachScaleDownSettingChangesTheListenerThrottleOrAssignmentOnAStrimziCluster(t *testing.T) {
+func TestEveryAnnotationForStrimziScaleDownsHasAVisibleEffect(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.StrimziScales, func(t *testing.T, c settings.Case) string {
 		e := strimziEnvOf(t, c)
@@ -65,7 +65,7 @@ func TestEachScaleDownSettingChangesTheListenerThrottleOrAssignmentOnAStrimziClu
 	})
 }
 
-func TestRebalanceRequestAndApproveAnnotationsTakeEffectOnAStrimziCluster(t *testing.T) {
+func TestAnnotationsCanRequestAndApproveARebalanceOfAStrimziCluster(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ProposalIsRequested, func(t *testing.T, c settings.Case) string {
 		e := strimziEnvOf(t, c)
@@ -79,7 +79,7 @@ func TestRebalanceRequestAndApproveAnnotationsTakeEffectOnAStrimziCluster(t *tes
 	})
 }
 
-func TestEachRebalanceAnnotationChangesTheStateProposalOrResultOfAKafkaRebalance(t *testing.T) {
+func TestEveryAnnotationForKafkaRebalancesHasAVisibleEffect(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.RebalanceRuns, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t, newRebalance("even"))
@@ -109,7 +109,7 @@ func TestAutoRebalanceAnnotationsChangeTheAssignmentWhenDiskUsageIsUneven(t *tes
 	})
 }
 
-func TestEachLeaderAnnotationHasAnObservableEffectWhenTrafficIsUneven(t *testing.T) {
+func TestDemoteAndKeepBalancedAnnotationsChangeLeadersWhenTrafficIsUneven(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TrafficIsUneven, func(t *testing.T, c settings.Case) string {
 		var e *keeperEnv

@@ -29,7 +29,7 @@ func (e *env) wantUnlocked() {
 	e.shared.Locks.Release(simulated.ClusterID, "another")
 }
 
-func TestEndedKafkaRebalanceDoesNotRunAgainAfterAPauseOrARecreatedKafka(t *testing.T) {
+func TestFinishedKafkaRebalanceDoesNotRerunWhenItsKafkaIsUnpausedOrRecreated(t *testing.T) {
 	ends := map[apiv1.RebalanceState]func(*env){
 		apiv1.RebalanceReady: func(e *env) {
 			e.settle("it")
@@ -80,7 +80,7 @@ func TestEndedKafkaRebalanceDoesNotRunAgainAfterAPauseOrARecreatedKafka(t *testi
 	}
 }
 
-func TestRebalanceStoppedAfterASpecEditStaysStopped(t *testing.T) {
+func TestRebalanceStaysStoppedWhenTheUserEditsAndThenStopsIt(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 2))
 	e.settle("it")
 	e.edit("it", func(r *apiv1.KafkaRebalance) { r.Spec.Brokers = []int64{0} })
@@ -92,7 +92,7 @@ func TestRebalanceStoppedAfterASpecEditStaysStopped(t *testing.T) {
 	}
 }
 
-func TestStopCreatesNoNewProposalIfTheStoredProposalIsMissing(t *testing.T) {
+func TestStoppedKafkaRebalanceIsNotReplannedIfItsProposalIsMissing(t *testing.T) {
 	e := newEnv(t, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.restart()
@@ -208,7 +208,7 @@ func (e *strimziEnv) untilState(state string) {
 	e.t.Fatalf("want the state %s, got %s", state, e.message())
 }
 
-func TestStoppingAStrimziScaleDownTimesOutAndUnlocksIfKafkaDoesNotAnswer(t *testing.T) {
+func TestSluiceReleasesTheClusterLockWhenStoppingAScaleDownTimesOut(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.untilState(strimziscaling.StateOf(apiv1.ModeRemoveBrokers))

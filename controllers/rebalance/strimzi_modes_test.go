@@ -76,7 +76,7 @@ func TestStrimziScaleDownThatNeverStartedIsCanceledWithoutMoves(t *testing.T) {
 	}
 }
 
-func TestBrokerAddedWhileAddBrokersModeIsOffGetsNoReplicasLater(t *testing.T) {
+func TestEnablingAddBrokersModeMovesNoReplicasToBrokersAddedEarlier(t *testing.T) {
 	e := withModes(t, "remove-brokers")
 	e.addBroker3()
 	e.wantNoMoves("without the mode")
@@ -86,7 +86,7 @@ func TestBrokerAddedWhileAddBrokersModeIsOffGetsNoReplicasLater(t *testing.T) {
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestEnablingSluiceDuringAScaleUpMovesNothingIfAddBrokersModeIsOff(t *testing.T) {
+func TestSluiceIgnoresAScaleUpAlreadyInProgressIfAddBrokersModeIsOff(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.setModes("none")
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Replicas, p.Status.NodeIDs = new(int64(4)), []int64{0, 1, 2, 3} })
@@ -94,7 +94,7 @@ func TestEnablingSluiceDuringAScaleUpMovesNothingIfAddBrokersModeIsOff(t *testin
 	e.wantSaid("Idle: no broker needs to be emptied")
 }
 
-func TestNewStrimziBrokerGetsReplicasWhileAScaleDownWaitsForTheUser(t *testing.T) {
+func TestNewBrokerGetsReplicasWhileALeavingBrokerMustBeEmptiedManually(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.addBroker3()
 	e.scale(3)
@@ -120,7 +120,7 @@ func TestStrimziScaleDownPausesWhileTheRemoveBrokersModeIsDisabled(t *testing.T)
 	e.settled("after the drain")
 }
 
-func TestMovingReplicasToANewStrimziBrokerStopsWhenTheAddBrokersModeIsDisabled(t *testing.T) {
+func TestDisablingAddBrokersModeStopsMovingReplicasToANewBroker(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.addBroker3()
 	e.until("% of")
@@ -131,7 +131,7 @@ func TestMovingReplicasToANewStrimziBrokerStopsWhenTheAddBrokersModeIsDisabled(t
 	e.wantNoMoves("with the mode")
 }
 
-func TestBrokerAddedWhileTheAutoRebalanceModeIsMistypedIsFilledAfterTheCorrection(t *testing.T) {
+func TestNewBrokerGetsReplicasWhenAnAutoRebalanceTypoIsCorrected(t *testing.T) {
 	e := withModes(t, "add-brokers")
 	e.setModes("add-broker")
 	e.addBroker3()

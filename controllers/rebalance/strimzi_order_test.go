@@ -121,7 +121,7 @@ func (e *strimziEnv) untilPartlyEmptied() {
 	e.t.Fatalf("nothing leaves broker 3: %s", e.message())
 }
 
-func TestEmptyBrokerGetsReplicasRegardlessOfTheOrderOfStrimzisUpdates(t *testing.T) {
+func TestEmptyBrokerGetsReplicasInWhateverOrderStrimziUpdatesPoolsAndBrokers(t *testing.T) {
 	const emptied, cancelled, filled = "Started:Emptying Finished:Emptying ", "Started:Emptying Stopped:Emptying ", "Started:Filling Finished:Filling"
 	drain := func(e *strimziEnv, p pace) {
 		e.resize(3)
@@ -212,7 +212,7 @@ func TestScaleDownIsFinishedIfStrimziRemovesTheEmptyBrokerEarly(t *testing.T) {
 }
 
 // With strimzi.io/skip-broker-scaledown-check, Strimzi does not wait until a broker is empty.
-func TestRemovalOfABrokerWithReplicasIsReportedAsFailed(t *testing.T) {
+func TestScaleDownFailsIfStrimziRemovesTheBrokerBeforeItIsEmpty(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")
@@ -228,7 +228,7 @@ func TestRemovalOfABrokerWithReplicasIsReportedAsFailed(t *testing.T) {
 }
 
 // Strimzi's topic operator deletes the options of a topic that its KafkaTopic lacks.
-func TestThrottledReplicasTopicConfigIsSetAgainAfterStrimziDeletesIt(t *testing.T) {
+func TestSluiceRestoresTheThrottleWhenStrimziDeletesItFromATopic(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")
@@ -267,7 +267,7 @@ func TestBrokerAddedAtTheMomentThatRebalancingIsEnabledGetsItsShareOfReplicas(t 
 	}
 }
 
-func TestStrimziScalingWaitsWithoutAWarningUntilANewKafkaHasAClusterID(t *testing.T) {
+func TestSluiceWaitsQuietlyUntilANewStrimziKafkaHasAClusterID(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = "" })
 	e.reconcileFor(time.Minute)

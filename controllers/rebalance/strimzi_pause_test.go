@@ -26,7 +26,7 @@ func TestChangedThrottleAnnotationAppliesToARunningScaleDown(t *testing.T) {
 	}
 }
 
-func TestPausedScalingLeavesNoThrottleAndResumesLater(t *testing.T) {
+func TestEmptyingABrokerCanBePausedAndResumedWithoutLeavingThrottles(t *testing.T) {
 	for name, test := range map[string]struct{ annotation, value, says, warning string }{
 		"a pause":             {apiv1.AnnotationPauseRebalance, "true", "the Kafka has the annotation sluice.dev/pause-rebalance", ""},
 		"an invalid pause":    {apiv1.AnnotationPauseRebalance, "yes", `annotation sluice.dev/pause-rebalance: "yes" is neither`, "InvalidResource "},

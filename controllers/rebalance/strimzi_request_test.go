@@ -90,7 +90,7 @@ func TestRebalanceRequestAnnotationRunsOneRebalanceAfterItsApproval(t *testing.T
 	}
 }
 
-func TestRebalanceRequestChangedWhileRebalancingIsPausedIsPlannedAfterThePause(t *testing.T) {
+func TestSluicePlansAnEditedRebalanceRequestWhenRebalancingIsUnpaused(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.untilReady()
 	e.set(apiv1.AnnotationPauseRebalance, "true")
@@ -101,7 +101,7 @@ func TestRebalanceRequestChangedWhileRebalancingIsPausedIsPlannedAfterThePause(t
 	e.wantSaid("nothing needs to be moved")
 }
 
-func TestRebalanceRequestInRelieveModeMovesReplicasOnlyOffOverfullDisks(t *testing.T) {
+func TestRequestedRebalanceCanBeLimitedToDisksAboveAUsageThreshold(t *testing.T) {
 	for request, want := range map[string]int{"relieve": 30, "relieve:5%": 16} {
 		t.Run(request, func(t *testing.T) {
 			e := newStrimziEnv(t)
@@ -115,7 +115,7 @@ func TestRebalanceRequestInRelieveModeMovesReplicasOnlyOffOverfullDisks(t *testi
 	}
 }
 
-func TestInvalidOrUnachievableRebalanceRequestStaysNotReadyAndBlocksNoScaleDown(t *testing.T) {
+func TestScaleDownProceedsWhenTheRebalanceRequestAnnotationCannotBeFulfilled(t *testing.T) {
 	for request, test := range map[string]struct{ says, events string }{
 		"everything":    {`annotation sluice.dev/rebalance-request: "everything" is not a request`, "InvalidResource"},
 		"relieve:0.01%": {"to try again, change the annotation sluice.dev/rebalance-request", "RebalanceIncomplete"},
@@ -172,7 +172,7 @@ func TestWithdrawnRebalanceRequestStopsAndLeavesNoThrottle(t *testing.T) {
 	}
 }
 
-func TestPausedRebalanceRequestResumesWithoutAnotherApproval(t *testing.T) {
+func TestRebalanceRequestedByAnnotationNeedsNoNewApprovalAfterAPause(t *testing.T) {
 	e, _ := newRunningRequest(t)
 	e.set(apiv1.AnnotationRebalanceApprove, "")
 	e.set(apiv1.AnnotationPauseRebalance, "true")
@@ -186,7 +186,7 @@ func TestPausedRebalanceRequestResumesWithoutAnotherApproval(t *testing.T) {
 	}
 }
 
-func TestScaleUpInterruptsARebalanceRequestWhichThenNeedsAnotherApproval(t *testing.T) {
+func TestRunningRebalanceNeedsANewApprovalAfterAScaleUpInterruptsIt(t *testing.T) {
 	e, id := newRunningRequest(t)
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Annotations = nil })
 	e.resize(4)
@@ -242,7 +242,7 @@ func TestRebalanceRequestAnnotationCausesAWarningIfRebalancingIsNotEnabled(t *te
 }
 
 // Whatever write the operator dies at, the one approval leads to the end.
-func TestApprovedRebalanceRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
+func TestRebalanceRequestedByAnnotationFinishesWheneverTheOperatorCrashes(t *testing.T) {
 	for n, died := 1, true; died; n++ {
 		e := newStrimziEnv(t)
 		e.kafka.Delete("orders")
@@ -273,7 +273,7 @@ func TestApprovedRebalanceRequestFinishesAfterAnOperatorCrashAtAnyWrite(t *testi
 }
 
 // The release db6c007b executes whatever proposal the key "plan" names.
-func TestUnapprovedProposalIsNotStoredWhereADowngradedOperatorWouldExecuteIt(t *testing.T) {
+func TestUnapprovedProposalCannotBeExecutedByADowngradedOperator(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
 	if plan := e.configMap(ownConfigMap).Data["plan"]; kafkarebalance.ParsePlan(plan).Count > 0 {

@@ -147,7 +147,7 @@ func TestScalingAStrimziClusterFillsAndEmptiesBrokersAutomatically(t *testing.T)
 
 // Strimzi gives the ID of a removed broker to the next one, which may happen between two
 // reconciliations.
-func TestNewBrokerThatReusesTheIDOfAnEmptiedBrokerIsFilled(t *testing.T) {
+func TestNewBrokerGetsReplicasWhenItReusesTheIDOfAnEmptiedBroker(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
@@ -176,7 +176,7 @@ func (e *strimziEnv) wantSaid(part string) {
 }
 
 // Strimzi writes the node ID before it creates the pod, and lifts the cordon of a reused ID after its start.
-func TestStrimziBrokerIsFilledOnceItAcceptsReplicas(t *testing.T) {
+func TestNewStrimziBrokerGetsReplicasWhenItIsRegisteredAndUncordoned(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.editPool(func(p *apiv1.KafkaNodePool) {
@@ -233,7 +233,7 @@ func TestReplacingAStrimziNodePoolCopiesEachReplicaOnceWithinItsZone(t *testing.
 }
 
 // An empty plan is no success.
-func TestStrimziScalingReportsABrokerThatCannotBeEmptiedOrFilled(t *testing.T) {
+func TestSluiceWarnsWhenItCannotMoveReplicasOffOrOntoAStrimziBroker(t *testing.T) {
 	for name, change := range map[string]func(*strimziEnv){
 		"Emptying broker 1": func(e *strimziEnv) { e.scale(2) },
 		"Filling broker 3": func(e *strimziEnv) {
@@ -340,7 +340,7 @@ func TestStrimziScaleDownFinishesAfterAnOperatorCrashAtAnyWrite(t *testing.T) {
 	}
 }
 
-func TestStrimziScalingIgnoresClustersThatSluiceDoesNotRebalance(t *testing.T) {
+func TestSluiceEmptiesNoStrimziBrokerUnlessItIsInChargeOfRebalancing(t *testing.T) {
 	for name, change := range map[string]func(*apiv1.Kafka){
 		"not asked for":           func(k *apiv1.Kafka) { k.Annotations = nil },
 		"Cruise Control is there": func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} },
@@ -370,7 +370,7 @@ func TestKafkaNodePoolWithoutAClusterLabelTriggersNoReconciliation(t *testing.T)
 }
 
 // Whoever may write ConfigMaps can forge the proposal and its hash, but has no replica removed.
-func TestScaleDownProposalForgedInItsConfigMapDoesNotLowerTheReplicationFactor(t *testing.T) {
+func TestTamperingWithAStoredProposalCannotLowerTheReplicationFactor(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
@@ -426,7 +426,7 @@ func TestLongMessagesAboutScalingAStrimziClusterFitIntoAKubernetesEvent(t *testi
 	}
 }
 
-func TestFailedScalingKeepsItsReasonAndTimeAcrossRetries(t *testing.T) {
+func TestRetryingAFailedScaleDownKeepsTheReportedReasonAndTimestamp(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.kafka.Create("wide", [][]int32{{0, 1, 2}}, 1000)
 	e.scale(2)

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// Closure is the reason why a broker is closed, which means that no new replicas may be assigned to it.
+// Closure says whether and why a broker is closed, which means that no new replicas may be assigned to it.
 type Closure int
 
 // Values of Closure.
@@ -71,7 +71,8 @@ func (p Policy) Closed() (Closed, error) {
 		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
 	}
 	if p.Facts == nil {
-		// The brokers are not known without the ConfigMap, so every ID in the annotation counts.
+		// The brokers are not known without the ConfigMap, so every ID in the annotation counts. Without(nil, n) excludes no
+		// ID, and returns the first n IDs.
 		for _, id := range annotated.Without(nil, maxAnnotatedBrokers) {
 			closed[id] = CordonedByAnnotation
 		}

@@ -11,18 +11,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// ErrBusy means that a mover, which is an operation that reassigns partitions, has to wait for another mover.
+// ErrBusy means that an operation that reassigns partitions has to wait for another such operation.
 var ErrBusy = errors.New("waiting")
 
-// Holder identifies an operation that holds the lock of a cluster, or asks for it. Mover is the kind of the operation. Name
+// Holder identifies an operation to Locks, both while it asks for the lock of a cluster and while it holds that lock. Name
 // must be unique, and appears in the messages of the operations that wait for this holder.
 type Holder struct {
 	Mover Mover
 	Name  string
 }
 
-// InMode returns the holder with the Mover that fits the mode of its plan. A rebalance whose mode only reorders replicas, and
-// so copies no data, becomes a LeaderRebalance, which has its own priorities.
+// InMode returns a copy of h with the kind of operation that fits the mode of its plan. A rebalance whose mode only reorders
+// replicas, and so copies no data, becomes a LeaderRebalance, which has its own priorities.
 func (h Holder) InMode(mode placement.Mode) Holder {
 	if mode.OnlyReorders() && !h.Mover.OnlyChangesLeaders() {
 		h.Mover = LeaderRebalance
@@ -30,7 +30,7 @@ func (h Holder) InMode(mode placement.Mode) Holder {
 	return h
 }
 
-// Busy returns the error for a mover that has to wait for h. The error wraps ErrBusy, and names h.
+// Busy returns the error for an operation that has to wait for h. The error wraps ErrBusy, and names h.
 func (h Holder) Busy() error {
 	if h.Mover.OnlyChangesLeaders() {
 		return fmt.Errorf("%w for %s, which changes leaders in this Kafka cluster", ErrBusy, h.Name)
@@ -38,7 +38,7 @@ func (h Holder) Busy() error {
 	return fmt.Errorf("%w for %s, which moves replicas of this Kafka cluster", ErrBusy, h.Name)
 }
 
-// Locks decide which movers of this process may work on a Kafka cluster at the same time, by the table in priorities.go.
+// Locks decide which operations of this process may work on a Kafka cluster at the same time, by the table in priorities.go.
 // Clusters are identified by Kafka's cluster ID. The zero value is ready for use.
 type Locks struct {
 	mu       sync.Mutex
@@ -46,7 +46,7 @@ type Locks struct {
 }
 
 type clusterLock struct {
-	// holders has an entry for each mover that is admitted to the cluster.
+	// holders has an entry for each operation that is admitted to the cluster.
 	holders []admittedHolder
 	// lastRefused is the name of the last holder that Lock has turned away.
 	lastRefused string
@@ -57,15 +57,15 @@ type clusterLock struct {
 
 type admittedHolder struct {
 	Holder
-	// interruptedBy is the mover for which the holder has to stop, if any.
+	// interruptedBy is the operation for which the holder has to stop, if any.
 	interruptedBy Holder
 }
 
-// Lock admits a mover to a cluster, or returns the mover that it has to wait for. Lock does not block, and a holder may call
-// it again.
+// Lock admits an operation to a cluster, or returns the operation that it has to wait for. Lock does not block, and a holder
+// may call it again.
 //
-// A caller that has the priority to interrupt another mover still has to wait: that mover learns from InterruptedBy that it
-// has to stop and release the lock.
+// A caller that has the priority to interrupt another operation still has to wait: that operation learns from InterruptedBy
+// that it has to stop and release the lock.
 func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,7 +104,7 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	return Holder{}, true
 }
 
-// index returns the position of a holder in c.leases. It returns -1 if there is no such holder, or if c is nil.
+// index returns the position of a holder in c.holders. It returns -1 if there is no such holder, or if c is nil.
 func (c *clusterLock) index(name string) int {
 	if c == nil {
 		return -1
@@ -112,7 +112,7 @@ func (c *clusterLock) index(name string) int {
 	return slices.IndexFunc(c.holders, func(l admittedHolder) bool { return l.Name == name })
 }
 
-// InterruptedBy returns the mover for which a holder has to stop and release its lock, if there is one.
+// InterruptedBy returns the operation for which a holder has to stop and release its lock, if there is one.
 func (l *Locks) InterruptedBy(cluster, name string) (other Holder, interrupted bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -163,8 +163,8 @@ func (l *Locks) Acquire(cluster, name string) (current string, ok bool) {
 	return cmp.Or(blocker.Name, name), ok
 }
 
-// Waiting returns the name of the last mover that was refused the lock of a cluster, or "" if there is none. Like Acquire, it
-// is for programs that embed the controllers.
+// Waiting returns the name of the last operation that was refused the lock of a cluster, or "" if there is none. Like Acquire,
+// it is for programs that embed the controllers.
 func (l *Locks) Waiting(cluster string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -174,7 +174,7 @@ func (l *Locks) Waiting(cluster string) string {
 	return ""
 }
 
-// IsLocked reports whether a mover of this process is working on a cluster.
+// IsLocked reports whether an operation of this process is working on a cluster.
 func (l *Locks) IsLocked(cluster string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// Policy says which movers (operations that reassign partitions) the Kubernetes resources of a cluster allow. Every method is
-// a pure function of the fields. An invalid annotation affects only the methods that depend on it, so that a running
-// rebalance can always be stopped.
+// Policy says which kinds of partition reassignment the Kubernetes resources of a cluster allow. Every method is a pure
+// function of the fields. An invalid annotation affects only the methods that depend on it, so that a running rebalance can
+// always be stopped.
 //
 // Only the field Kafka is required, because the admission webhook knows nothing but that manifest. A check that depends on
 // another field passes if that field is not set.
@@ -55,7 +55,7 @@ const (
 // move replicas now.
 func (p Policy) Owner() Owner {
 	switch {
-	case p.Kafka.HandedOver():
+	case p.Kafka.HandedOver(): // the annotation sluice.dev/managed hands the cluster from Strimzi to Sluice
 		return SluiceAlone
 	case p.hasRebalanceAnnotation():
 		return SluiceBesideStrimzi
@@ -135,7 +135,7 @@ func (p Policy) DiskLimit() (float64, error) {
 	return limit, nil
 }
 
-// Blocker is the reason why a mover may not run. The zero value means that it may run.
+// Blocker is the reason why an operation may not run. The zero value means that it may run.
 type Blocker struct {
 	Cause Cause
 	// Message gives the cause and the remedy.
@@ -147,7 +147,7 @@ type Cause int
 
 // Values of Cause.
 const (
-	// NotBlocked means that the mover may run.
+	// NotBlocked means that the operation may run.
 	NotBlocked Cause = iota
 	// NotEnabled means that the Kafka does not ask Sluice for these moves.
 	NotEnabled
@@ -167,7 +167,7 @@ const (
 	ModeOff
 )
 
-// Blocks reports whether the mover has to stop, or must not start.
+// Blocks reports whether the operation has to stop, or must not start.
 func (b Blocker) Blocks() bool { return b.Cause != NotBlocked }
 
 func blockedIf(condition bool, cause Cause, format string, args ...any) Blocker {
@@ -177,22 +177,23 @@ func blockedIf(condition bool, cause Cause, format string, args ...any) Blocker 
 	return Blocker{Cause: cause, Message: fmt.Sprintf(format, args...)}
 }
 
-// Blocker returns the first thing that keeps a mover from running.
+// Blocker returns the first thing that keeps an operation from running.
 func (p Policy) Blocker(m Mover) Blocker {
 	var checks []func() Blocker
 	switch {
 	case m == ReplicationFactor:
-		// A paused Kafka does not block this mover, because KafkaTopics have their own strimzi.io/pause-reconciliation.
+		// A paused Kafka does not block this operation, because KafkaTopics have their own strimzi.io/pause-reconciliation.
 		checks = append(checks, p.needsReplicationFactorEngine)
 		if p.Owner() == SluiceBesideStrimzi {
 			checks = append(checks, p.needsMovesUnpaused)
 		}
+	// These are the leader changes that Sluice makes by itself, for sluice.dev/keep-balanced and sluice.dev/demote.
 	case m == KeepBalanced, m == Demotion:
 		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused,
 			p.needsReconciliationUnpaused, p.needsClusterID)
 	case m == KafkaRebalance, m == LeaderRebalance && p.Owner() == SluiceAlone:
 		// A KafkaRebalance has its own throttle and pause, so the Kafka's annotations for those are not checked.
-		checks = append(checks, p.needsSluiceAlone, p.needsReconciliationUnpaused)
+		checks = append(checks, p.needsSluiceRunningCluster, p.needsReconciliationUnpaused)
 	default:
 		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliationUnpaused, p.needsPodSets,
 			p.needsValidThrottle, p.needsValidModes, p.needsMovesUnpaused, p.needsClusterID)
@@ -233,12 +234,12 @@ func (p Policy) StrimziScaling(knownBrokers []int32) autorebalance.Scaling {
 // begin with "needs", it checks one requirement, and returns the zero Blocker if the requirement is met.
 func (p Policy) needsSluice() Blocker {
 	if p.Owner() == SluiceAlone {
-		return p.needsSluiceAlone()
+		return p.needsSluiceRunningCluster()
 	}
 	return p.needsSluiceBesideStrimzi()
 }
 
-func (p Policy) needsSluiceAlone() Blocker {
+func (p Policy) needsSluiceRunningCluster() Blocker {
 	if p.Owner() != SluiceAlone {
 		return Blocker{NotEnabled, fmt.Sprintf(`no operator runs Kafka %s; for Sluice to run it, annotate it with %s: "true"`, p.Kafka.Name, apiv1.AnnotationSluiceManaged)}
 	}
@@ -275,6 +276,8 @@ func (p Policy) needsBuiltinEngine() Blocker {
 		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSetting())
 }
 
+// needsReplicationFactorEngine requires something that can change the replication factor of topics: the builtin executor, or a
+// Cruise Control. TopicsEngine names it, and is empty if the cluster relies on a Cruise Control whose URL no annotation gives.
 func (p Policy) needsReplicationFactorEngine() Blocker {
 	return blockedIf(p.Kafka.TopicsEngine() == "", OtherEngine,
 		"Sluice does not know the URL of the cluster's Cruise Control (annotate the Kafka with sluice.dev/cruise-control-url, "+

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestBlockedReplicaOrLeaderMoveReportsTheKafkaSettingThatBlocksIt(t *testing.T) {
+func TestPolicyExplainsWhyTheKafkaResourceForbidsAReassignment(t *testing.T) {
 	const alone, beside, ok = apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance, NotBlocked
 	annotate := func(name, value string) func(*Policy) {
 		return func(p *Policy) { p.Kafka.Annotations[name] = value }
@@ -63,7 +63,7 @@ func TestBlockedReplicaOrLeaderMoveReportsTheKafkaSettingThatBlocksIt(t *testing
 	}
 }
 
-func TestBrokerThatSluiceOnceMarkedAsDrainingAcceptsReplicasAfterStrimziTakesOver(t *testing.T) {
+func TestSluiceForgetsItsDrainingBrokersWhenStrimziTakesOverTheCluster(t *testing.T) {
 	cm, err := facts.Encode("ns", "k", facts.Cluster{ObservedAt: time.Unix(1, 0), Brokers: []facts.Broker{{ID: 2, Draining: true}}})
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestBrokerThatSluiceOnceMarkedAsDrainingAcceptsReplicasAfterStrimziTakesOve
 	}
 }
 
-func TestCordonAnnotationBlocksNewReplicasEvenWithoutTheBrokerStateConfigMap(t *testing.T) {
+func TestCordonAnnotationBlocksNewReplicasBeforeAnyBrokerIsObserved(t *testing.T) {
 	k := &apiv1.Kafka{}
 	k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationCordon: "1, 4-5"}
 	closed, err := Policy{Kafka: k}.Closed()
@@ -82,7 +82,7 @@ func TestCordonAnnotationBlocksNewReplicasEvenWithoutTheBrokerStateConfigMap(t *
 	}
 }
 
-func TestKafkaSettingsDecideWhetherSluiceEmptiesBrokersBeforeAScaleDown(t *testing.T) {
+func TestAutoRebalanceAnnotationDecidesWhetherSluiceEmptiesLeavingBrokers(t *testing.T) {
 	for _, owner := range []string{apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance} {
 		for modes, want := range map[string]Cause{
 			"": NotBlocked, "add-brokers, remove-brokers": NotBlocked, "add-brokers": ModeOff, "none": ModeOff, "off": InvalidAnnotation,

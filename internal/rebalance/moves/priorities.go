@@ -5,7 +5,8 @@ type Mover int
 
 // Values of Mover.
 const (
-	// KafkaRebalance is the resource of that name in a cluster that Sluice runs, also one that a scaling has created.
+	// KafkaRebalance executes a KafkaRebalance resource in a cluster that Sluice runs. A user may have created the resource,
+	// or Sluice may have, for a scale-up or scale-down.
 	KafkaRebalance Mover = iota
 	// Scaling empties or fills the brokers of a cluster that Strimzi runs.
 	Scaling
@@ -19,35 +20,37 @@ const (
 	KeepBalanced
 	// Demotion demotes and promotes brokers for the annotation sluice.dev/demote.
 	Demotion
-	// Command is `sluice rebalance`. It is another process, so it has no priority: it recognizes other movers by their
+	// Command is `sluice rebalance`. It is another process, so it has no priority: it recognizes other operations by their
 	// reassignments in Kafka.
 	Command
 )
 
-// OnlyChangesLeaders reports whether a mover never copies or deletes a replica.
+// OnlyChangesLeaders reports whether an operation never copies or deletes a replica.
 func (m Mover) OnlyChangesLeaders() bool {
 	return m == LeaderRebalance || m == KeepBalanced || m == Demotion
 }
 
-// Priority is what a mover does when it finds another one at work in its cluster.
+// Priority is what an operation does if it wants to start while another operation is running in its cluster.
 type Priority int
 
 // Values of Priority.
 const (
-	// Waits until the other mover has ended.
+	// Waits until the other operation has ended.
 	Waits Priority = iota
-	// Interrupts the other mover, which stops cleanly and starts again afterwards.
+	// Interrupts the other operation, which stops cleanly and starts again afterwards.
 	Interrupts
-	// RunsBeside the other mover.
+	// RunsBeside the other operation.
 	RunsBeside
 )
 
-// priorities has a row for each mover that wants to start, and in it an entry for each mover that may be at work. It
-// waits for those without an entry. The reasons are:
+// priorities[starting][running] says what a starting operation does about a running operation. If there is no entry, the
+// starting operation waits. The reasons are:
 //
-//   - Only one mover copies at a time, because a broker has one replication throttle rate, whoever has set it.
-//   - Rebalances interrupt a change of replication factors, or one large topic could delay the removal of a broker for hours.
-//   - A scaling interrupts a request, also one for leaders: Strimzi is waiting, and the request was planned for other brokers.
+//   - Only one operation copies at a time, because a broker has one replication throttle rate, whoever has set it.
+//   - Rebalances interrupt a change of replication factors. Otherwise one large topic could delay the removal of a broker
+//     for hours.
+//   - Scaling interrupts a rebalance that a user has requested, even if that rebalance only changes leaders. Strimzi is waiting
+//     for the scaling, and the rebalance was planned for a different set of brokers.
 //   - A change of leaders needs no throttle and skips the partitions in flight, so it neither waits for a copy nor cancels one.
 //     A rebalance that comes later waits for a LeaderRebalance, which is short: both choose leaders, so each would spoil the
 //     result of the other.
@@ -65,5 +68,5 @@ var priorities = map[Mover]map[Mover]Priority{
 	},
 }
 
-// PriorityOver returns what a mover that wants to start does about one that is at work.
+// PriorityOver returns what an operation of kind m that wants to start does about a running operation.
 func (m Mover) PriorityOver(running Mover) Priority { return priorities[m][running] }

@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Run takes one request, such as "empty broker 3", from planning to its verified end. The goal is the state that Kafka has to
-// show in the end, here that broker 3 has no replicas. A plan lists the steps toward the goal, each the reassignment of one
-// partition. An engine, which is Sluice's builtin executor or Cruise Control, executes the plan.
+// Run takes one request, such as "empty broker 3", from its first plan to the check of its result. The goal is the state that
+// Kafka has to show in the end, here that broker 3 has no replicas. A plan lists the steps toward the goal, each the
+// reassignment of one partition. An engine, which is Sluice's builtin executor or Cruise Control, executes the plan.
 //
 // The caller, a reconciler or the sluice CLI, calls these methods and gets these states:
 //
@@ -44,10 +44,10 @@ type Run struct {
 
 	// current is nil unless a plan is being executed.
 	current *execution
-	// executedPlans counts the plans that have ended without meeting the goal. unmetSteps are the steps of the last such
-	// plan.
+	// executedPlans counts the plans that have ended without meeting the goal. stepsToVerify are the reassignments of the last
+	// such plan. If the next plan is empty, Verify still checks that they were carried out.
 	executedPlans int
-	unmetSteps    []proposal.Step
+	stepsToVerify []proposal.Step
 	// brokerWait limits how long Plan waits for brokers that do not answer. goalWait limits how long Verify waits for brokers
 	// whose metadata is behind.
 	brokerWait, goalWait goal.Watch
@@ -64,9 +64,10 @@ type execution struct {
 	isOutOfDate bool
 	// stopFailingSince is zero unless the last attempt to stop has failed.
 	stopFailingSince time.Time
-	// missedGoal reports that Verify has asked for another plan. unmetSteps are the steps that were part of the missed goal.
-	missedGoal bool
-	unmetSteps []proposal.Step
+	// missedGoal reports that Verify has asked for another plan. stepsToVerify are the reassignments that Verify had to find
+	// completed in Kafka, in addition to the goal's operation.
+	missedGoal    bool
+	stepsToVerify []proposal.Step
 }
 
 // The time limits of all runs.
@@ -140,7 +141,8 @@ const (
 const (
 	// Verifying means that the goal is not met, but may be within seconds.
 	Verifying State = "Verifying"
-	// Succeeded means that Kafka shows the goal. No other state is a success.
+	// Succeeded means that the goal is met: Kafka reports the requested state, such as an empty broker. No other state is a
+	// success.
 	Succeeded State = "Succeeded"
 	// Replanning means that what is left needs a new plan.
 	Replanning State = "Replanning"
@@ -199,6 +201,8 @@ func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 // without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
 	unansweredBrokers := snapshot.Unanswered()
+	// brokerWait serves as a timeout here. Settling means "may resolve by itself", and Final is true once all brokers have
+	// answered or the time is up.
 	if !r.brokerWait.Final(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
 		return nil, fmt.Errorf("%w %s", ErrUnanswered, words.Brokers(unansweredBrokers, words.Few))
 	}
@@ -224,7 +228,7 @@ type Engine struct {
 func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Settings) Result {
 	if r.current == nil {
 		r.current = &execution{startedAt: r.clock.Now()}
-		r.unmetSteps = nil
+		r.stepsToVerify = nil
 		r.goalWait = goal.Watch{}
 	}
 	e := r.current
@@ -307,7 +311,7 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	} else if len(g.Steps) == 0 {
 		// The new plan is empty. The goal still includes the approved steps of the last plan, even if the planner no longer
 		// finds a way to carry them out.
-		g.Steps = r.unmetSteps
+		g.Steps = r.stepsToVerify
 	}
 	hasPlansLeft := e != nil && result.Plans < r.limits.maxPlans
 	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.maxPlans == 0) {
@@ -335,7 +339,7 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 
 func (r *Run) replan(result Result, g goal.Goal) Result {
 	r.current.missedGoal = true
-	r.current.unmetSteps = g.Steps
+	r.current.stepsToVerify = g.Steps
 	result.State = Replanning
 	return result
 }
@@ -347,7 +351,7 @@ func (r *Run) EndPlan() {
 	}
 	if r.current.missedGoal {
 		r.executedPlans++
-		r.unmetSteps = r.current.unmetSteps
+		r.stepsToVerify = r.current.stepsToVerify
 	}
 	r.current = nil
 	r.goalWait = goal.Watch{}

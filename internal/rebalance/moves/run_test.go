@@ -36,7 +36,7 @@ func wantState(t *testing.T, got Result, want State) {
 	}
 }
 
-func TestRebalanceIsAbandonedOnlyIfKafkaStaysUnreachableWhileItIsBeingStopped(t *testing.T) {
+func TestStoppingARebalanceTimesOutOnlyIfKafkaStaysUnreachable(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	run := NewRun(Request, clock)
 	for i, turn := range []struct {
@@ -57,7 +57,7 @@ func TestRebalanceIsAbandonedOnlyIfKafkaStaysUnreachableWhileItIsBeingStopped(t 
 	}
 }
 
-func TestPlanThatIsVerifiedTwiceCountsOnceTowardTheReplanningLimit(t *testing.T) {
+func TestCheckingAResultTwiceDoesNotUseUpAnExtraAttempt(t *testing.T) {
 	for mover, plans := range map[Mover]int{KafkaRebalance: 4, Request: 4, Command: 10, Scaling: 1, Demotion: 1} {
 		run := NewRun(mover, clocktesting.NewFakeClock(time.Now()))
 		for _, want := range append(slices.Repeat([]State{Replanning}, plans-1), Incomplete) {
@@ -90,7 +90,7 @@ func TestRebalanceIsIncompleteIfReplanningDropsApprovedReassignments(t *testing.
 	wantState(t, run.Verify(t.Context(), check, goal.Goal{}), Succeeded)
 }
 
-func TestBrokerDemotionThatNeverFinishesTimesOutAsIncomplete(t *testing.T) {
+func TestDemotionTimesOutIfItNeverFinishes(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
 	run := NewRun(Demotion, clock)
 	wantState(t, run.Move(t.Context(), running, executor.Settings{}), Moving)

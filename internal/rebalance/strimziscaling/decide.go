@@ -127,6 +127,7 @@ func Decide(in Input) Decision {
 	switch {
 	case in.Stored.Running() && in.Stored.Request.HasPlan():
 		return Decision{Action: MoveRequest, Stop: cmp.Or(blockedMessage, whyRequestStops(in))}
+	// The running operation was planned for a set of brokers that has changed since.
 	case in.IsScaling() && in.Pools.Outdates(in.Stored.Operation, in.Next):
 		return Decision{Action: MoveScaling, Stop: WhyOutdated(in.Stored.Operation, in.Pools)}
 	case in.Stored.Running():
@@ -171,6 +172,8 @@ func decideWithoutScaling(in Input) Decision {
 // whyRequestStops returns why the running plan of a request has to stop, or "" if it continues.
 func whyRequestStops(in Input) string {
 	switch {
+	// in.Stored.Request has a plan here. in.Request is that request after Request.Update, which drops the plan if the
+	// annotation or the brokers have changed. So a plan that is still there is still valid.
 	case in.Request.HasPlan():
 		return ""
 	case in.Request.Text != in.Stored.Request.Text:
@@ -224,9 +227,9 @@ func describeOutcome(op autorebalance.Operation, oneBroker, severalBrokers strin
 	return op.String() + ": " + severalBrokers
 }
 
-// FillsClosedBroker reports whether a plan is meant to fill a broker that was closed when the plan was made. A closed broker
-// cannot take replicas, for example because it is down, so the plan gives it nothing. Checking the cluster afterward may not
-// reveal that: the broker may be back, with enough replicas to pass the check but fewer than its share.
+// FillsClosedBroker reports whether a plan should add replicas to a broker that could not take any when the plan was made, for
+// example because it was down. Broker.Closed then has the reason, and the plan gives that broker nothing. Checking the cluster
+// afterward may not reveal that: the broker may be back, with enough replicas to pass the check but fewer than its share.
 func FillsClosedBroker(p *proposal.Proposal) bool {
 	return p.Operation.Mode == placement.AddBrokers &&
 		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })

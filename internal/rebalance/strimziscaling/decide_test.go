@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-func TestNextActionForAStrimziClusterFollowsFromItsPoolsAndStoredState(t *testing.T) {
+func TestSluiceStartsContinuesOrStopsReassignmentsAsStrimziPoolsAndRequestsChange(t *testing.T) {
 	plan := kafkarebalance.Plan{Count: 1}
 	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: []int32{2}, Among: []int32{0, 1}}
 	next := autorebalance.Step{Operation: removal}

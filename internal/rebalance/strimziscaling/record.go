@@ -48,8 +48,7 @@ const (
 	keyProposalID        = "proposalId"
 	keyProposalTable     = "proposal"
 	// keyWaitingPlan replaces keyPlan for a proposal that must not run now, for example because it is not approved yet. The
-	// separate key protects against a downgrade: the release of Sluice built from commit db6c007b would execute any proposal
-	// that keyPlan names.
+	// separate key protects against a downgrade: Sluice 0.1.0 (commit db6c007b) would execute any proposal that keyPlan names.
 	keyWaitingPlan = "waitingPlan"
 )
 
@@ -67,7 +66,8 @@ type Record struct {
 	// Known are the brokers that already have their share of replicas, so that any other broker counts as new. It is nil if
 	// this list has not been recorded.
 	Known []int32
-	// Plan says in which ConfigMaps the current proposal is stored. If Plan.Count is zero, there is no proposal.
+	// Plan says in which ConfigMaps the current proposal (the plan of reassignments) is stored. If it counts zero ConfigMaps,
+	// there is no proposal.
 	Plan kafkarebalance.Plan
 	// Request is the rebalance that a user has asked for.
 	Request Request
@@ -105,7 +105,7 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	waitingPlan := ""
 	if plan.Count > 0 && !s.Running() {
 		waitingPlan = plan.String()
-		// Under keyPlan, store only where the next proposal will go, so that there is nothing to execute.
+		// keyPlan gets the location of the next proposal, which has zero ConfigMaps, so that there is nothing to execute.
 		plan = plan.Next()
 	}
 	for key, value := range map[string]string{

@@ -24,7 +24,8 @@ type Request struct {
 	State   apiv1.RebalanceState
 	Message string
 	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
-	// lists the IDs of the brokers that the node pools asked for when the proposal was made.
+	// has the IDs of the brokers that the proposal was planned for: all brokers of the node pools at that time, except those
+	// that were being removed.
 	ID, Table string
 	Among     []int32
 }

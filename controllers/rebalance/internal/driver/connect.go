@@ -134,13 +134,16 @@ func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.M
 	return snapshot, cluster.CheckID(snapshot.ClusterID)
 }
 
-// Checker returns a function that asks Kafka whether the goal of a rebalance, such as an empty broker, is met. The check
-// takes into account which brokers are closed or demoted now. It only reads, so it needs no lock on the cluster.
+// Checker returns a function that asks Kafka whether the goal of a rebalance, such as an empty broker, is met. The check takes
+// into account which brokers must get no new replicas, or are demoted, at the time of the check. It only reads, so it needs no
+// lock on the cluster.
 func (e *Env) Checker(policy moves.Policy) moves.Checker {
 	unknownVerdict := func(err error) goal.Verdict {
+		// Settling makes the caller repeat the check for a while, because Kafka may soon answer again.
 		return goal.Verdict{Answer: goal.Unknown, Why: "Kafka could not be asked: " + err.Error(), Settling: true}
 	}
 	return func(ctx context.Context, g goal.Goal) goal.Verdict {
+		// Nothing is executed here. The settings only serve to get the brokers that are cordoned or demoted.
 		settings, err := policy.Restrict(executor.Settings{})
 		if err != nil {
 			return unknownVerdict(err)

@@ -1,6 +1,6 @@
-// Package driver has what the reconcilers of the rebalance controller share to plan a rebalance, execute it and check the
-// result: Kubernetes and Kafka clients, the settings that say what may be moved in a cluster, the lock on the cluster, and
-// Events.
+// Package driver holds the code that all reconcilers of the rebalance controller share. With it, they drive a rebalance from
+// its plan to the check of its result. It provides the Kubernetes and Kafka clients, the settings that say what may be moved
+// in a cluster, the lock on the cluster, and Events.
 package driver
 
 import (
@@ -87,18 +87,20 @@ func Get[T any, P interface {
 }
 
 // ReadPolicy reads the objects that decide whether and where Sluice may move the replicas of a Kafka: its StrimziPodSets and
-// its KafkaNodePools. If Sluice runs the cluster, it also reads the facts ConfigMap, in which the cluster controller
-// publishes the state of each broker.
+// its KafkaNodePools. If Sluice runs the cluster, it also reads the ConfigMap in which the cluster controller publishes the
+// state of each broker.
 func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.Policy, err error) {
 	policy = moves.Policy{Kafka: kafka, ObservedAt: e.Clock.Now()}
 	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {
 		return policy, err
 	}
+	// A broker is closed if it must get no new replicas, because it is cordoned or being removed.
 	if err := movepolicy.ReadClosedBrokers(ctx, e.Live, &policy); err != nil {
 		return policy, err
 	}
 	if policy.Owner() == moves.SluiceAlone {
-		// Cached pools suffice here: the facts ConfigMap, which is read live, says which brokers must get no new replicas.
+		// Cached pools suffice here: the cluster controller's ConfigMap, which is read live, says which brokers must get no
+		// new replicas.
 		policy.Pools, err = movepolicy.NodePools(ctx, e.Cached, kafka)
 	}
 	return policy, err

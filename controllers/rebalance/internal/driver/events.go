@@ -34,10 +34,13 @@ const (
 	// cluster's problems.
 	ReasonHealthChanged EventReason = "HealthChanged"
 	// The next three are only recorded on a Kafka that Strimzi runs.
+	// ReasonScaleDownHeld means that a scale-down waits for the user to empty the brokers.
 	ReasonScaleDownHeld   EventReason = strimziscaling.ReasonHeld
 	ReasonRebalanceFailed EventReason = autorebalance.ReasonFailed
 	ReasonCannotConnect   EventReason = "CannotConnect"
 	// The next four are also used as reasons of a KafkaRebalance's conditions.
+	// ReasonRecordUnreadable means that a ConfigMap with Sluice's stored state or proposal cannot be read.
+	// ReasonNotCordoned means that Kafka may create new replicas in log directories that are being emptied.
 	ReasonRecordUnreadable   EventReason = kafkarebalance.ReasonRecordUnreadable
 	ReasonCleanupIncomplete  EventReason = "CleanupIncomplete"
 	ReasonNotCordoned        EventReason = "NotCordoned"

@@ -122,6 +122,8 @@ func (x *Executions) Builtin(job Job, policy moves.Policy) moves.Engine {
 		if e.executor == nil {
 			e.executor = executor.New(e.Client, e.Plan, x.env.Clock)
 		}
+		// Some operations, such as a demotion and a rebalance, may hold the cluster's lock together. They take turns, so that
+		// neither overwrites a reassignment that the other has just started.
 		endTurn, err := x.env.Locks.BeginTurn(ctx, job.Cluster.ID)
 		if err != nil {
 			return none, err

@@ -37,11 +37,11 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 		return nil
 	}
 	latestTraffic := l.measurements.Latest(l.cluster())
-	hiddenTrafficSuffix := describeHiddenTraffic(latestTraffic)
-	status, imbalance := l.retained.imbalances.Add(snapshot, latestTraffic, l.minImbalanceDuration)
+	missingACLsSuffix := describeMissingACLs(latestTraffic)
+	status, imbalance := l.inMemory.imbalances.Add(snapshot, latestTraffic, l.minImbalanceDuration)
 	if imbalance == nil {
-		l.record.Balance = cmp.Or(status, l.retained.advice)
-		l.record.Balance.Message += hiddenTrafficSuffix
+		l.record.Balance = cmp.Or(status, l.inMemory.advice)
+		l.record.Balance.Message += missingACLsSuffix
 		return nil
 	}
 	diskLimit, err := l.policy.DiskLimit()
@@ -54,10 +54,10 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 	}
 	if remedy.Proposal == nil {
 		l.advise(ctx, remedy)
-		l.record.Balance.Message += hiddenTrafficSuffix
+		l.record.Balance.Message += missingACLsSuffix
 		return nil
 	}
-	switch err := l.executions.Lock(l.cluster(), l.holder(moves.KeepBalanced)); {
+	switch err := l.executions.Lock(l.cluster(), l.lockHolder(moves.KeepBalanced)); {
 	case errors.Is(err, moves.ErrBusy):
 		l.postponeBalance(err.Error())
 		return nil
@@ -68,10 +68,10 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 		return err
 	}
 	l.record.ChangedAt = l.env.Clock.Now()
-	l.retained.imbalances.Reset()
+	l.inMemory.imbalances.Reset()
 	l.beginChange(&leaderChange{
-		mover: moves.KeepBalanced, plan: remedy.Proposal,
-		messagePrefix: "Balancing leaders: " + remedy.Why, successSuffix: hiddenTrafficSuffix,
+		kind: moves.KeepBalanced, plan: remedy.Proposal,
+		messagePrefix: "Balancing leaders: " + remedy.Why, successSuffix: missingACLsSuffix,
 	})
 	return nil
 }
@@ -79,14 +79,14 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 // postponeBalance records why balancing waits. It forgets the imbalance seen so far, so traffic has to be uneven for the
 // whole minImbalanceDuration again afterward.
 func (l *reconciliation) postponeBalance(why string) {
-	l.retained.imbalances.Reset()
+	l.inMemory.imbalances.Reset()
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 }
 
 // advise handles an imbalance that changing leaders cannot relieve. It puts the advice into the status, offers a full
 // rebalance if replicas have to be copied, and records an Event unless the user has already been told.
 func (l *reconciliation) advise(ctx context.Context, remedy leadership.Remedy) {
-	retained := l.retained
+	inMemory := l.inMemory
 	wasAlreadyOffered := false
 	if remedy.State == leadership.NeedsCopying {
 		wasAlreadyOffered = !l.record.OfferedAt.IsZero()
@@ -97,17 +97,17 @@ func (l *reconciliation) advise(ctx context.Context, remedy leadership.Remedy) {
 		}
 	}
 	l.record.Balance = remedy.Status
-	retained.advice = remedy.Status
-	if remedy.Why == "" {
+	inMemory.advice = remedy.Status
+	if remedy.Why == "" { // there is no overload that the user has to act on, so no Event is due
 		return
 	}
-	retained.advisedAt = l.env.Clock.Now()
-	if !wasAlreadyOffered && retained.reportedEvents.IsNew(driver.ReasonTrafficUneven, remedy.Message) {
+	inMemory.advisedAt = l.env.Clock.Now()
+	if !wasAlreadyOffered && inMemory.reportedEvents.IsNew(driver.ReasonTrafficUneven, remedy.Message) {
 		l.event(driver.ReasonTrafficUneven, remedy.Why+"; "+remedy.Message)
 	}
 }
 
-func offerName(kafka *apiv1.Kafka) string { return kafka.Name + "-uneven-traffic" }
+func offeredRebalanceName(kafka *apiv1.Kafka) string { return kafka.Name + "-uneven-traffic" }
 
 // explainHowToGetProposal returns the part of the advice that tells the user where to find the offered proposal, or how to get one.
 func (l *reconciliation) explainHowToGetProposal() string {
@@ -115,10 +115,11 @@ func (l *reconciliation) explainHowToGetProposal() string {
 	case isRunBySluice && l.offeredRebalance == nil: // the user has deleted it
 		return "create a KafkaRebalance to get a proposal"
 	case isRunBySluice:
-		return "read the proposal of KafkaRebalance " + offerName(l.kafka) + ", and approve or refresh it"
+		return "read the proposal of KafkaRebalance " + offeredRebalanceName(l.kafka) + ", and approve or refresh it"
 	case l.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "remove the annotation " + apiv1.AnnotationRebalanceRequest + " to get a proposal"
 	}
+	// If Strimzi runs the cluster, one ConfigMap holds the proposals of both scalings and requested rebalances.
 	return "read the proposal in ConfigMap " + records.OfScaling(l.kafka).Name + ", and approve it or request a new one"
 }
 
@@ -131,7 +132,7 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 		return nil
 	}
 	r := &apiv1.KafkaRebalance{Spec: apiv1.KafkaRebalanceSpec{Mode: apiv1.ModeFull}, ObjectMeta: metav1.ObjectMeta{
-		Namespace: l.kafka.Namespace, Name: offerName(l.kafka), OwnerReferences: []metav1.OwnerReference{records.OwnerReference(apiv1.KindKafka, l.kafka)},
+		Namespace: l.kafka.Namespace, Name: offeredRebalanceName(l.kafka), OwnerReferences: []metav1.OwnerReference{records.OwnerReference(apiv1.KindKafka, l.kafka)},
 		Labels: map[string]string{apiv1.LabelCluster: l.kafka.Name}, Annotations: map[string]string{apiv1.AnnotationTraffic: "true"},
 	}}
 	if err := l.env.Writer.Create(ctx, r, client.FieldOwner(apiv1.FieldManager)); err != nil {
@@ -145,10 +146,10 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 // expireAdvice withdraws the offer once the advice is too old, or sluice.dev/keep-balanced is turned off. An offer that may
 // already be running is kept.
 func (l *reconciliation) expireAdvice(ctx context.Context) error {
-	retained := l.retained
-	retained.advisedAt = cmp.Or(retained.advisedAt, l.env.Clock.Now())
+	inMemory := l.inMemory
+	inMemory.advisedAt = cmp.Or(inMemory.advisedAt, l.env.Clock.Now())
 	if l.offerMayBeRunning() ||
-		l.kafka.KeepsBalanced() && l.env.Clock.Since(retained.advisedAt) < AdviceLifetime+l.minImbalanceDuration {
+		l.kafka.KeepsBalanced() && l.env.Clock.Since(inMemory.advisedAt) < AdviceLifetime+l.minImbalanceDuration {
 		return nil
 	}
 	return l.withdrawOffer(ctx)
@@ -165,6 +166,6 @@ func (l *reconciliation) withdrawOffer(ctx context.Context) error {
 	l.rebalances = slices.DeleteFunc(l.rebalances, func(r *apiv1.KafkaRebalance) bool { return r == l.offeredRebalance })
 	l.offeredRebalance = nil
 	l.record.OfferedAt = time.Time{}
-	l.retained.reportedEvents.End(driver.ReasonTrafficUneven)
+	l.inMemory.reportedEvents.End(driver.ReasonTrafficUneven)
 	return nil
 }

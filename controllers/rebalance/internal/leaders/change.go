@@ -17,37 +17,37 @@ import (
 
 // leaderChange is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
 type leaderChange struct {
-	// mover is the kind of the change: moves.Demotion or moves.KeepBalanced.
-	mover moves.Mover
-	plan  *proposal.Proposal
+	// kind is moves.Demotion or moves.KeepBalanced.
+	kind moves.Mover
+	plan *proposal.Proposal
 	// run executes the plan, and checks the result.
 	run *moves.Run
 	// messagePrefix begins all messages about the change. successSuffix is appended to the message that reports its success.
 	messagePrefix, successSuffix string
 	// demoted are the brokers that the annotation sluice.dev/demote listed when the plan was made.
 	demoted map[int32]bool
-	// waitsForReassignments is true if the plan leaves out only partitions that are being, or will soon be, reassigned.
-	// A leader that has not changed is then a reason to wait, not a failure.
+	// waitsForReassignments is true if every partition that the plan skips is being reassigned, or will be soon. A leader that
+	// has not changed is then a reason to wait, not a failure.
 	waitsForReassignments bool
 }
 
-// holder returns the identity under which a change of the kind m locks the cluster.
-func (l *reconciliation) holder(m moves.Mover) moves.Holder {
+// lockHolder returns the identity under which a change of the kind m locks the cluster.
+func (l *reconciliation) lockHolder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: holderName(l.cluster().Name)}
 }
 
 // beginChange makes c the current change. It sends nothing to Kafka: the next reconciliation does, after the status has been
 // written to the leaders ConfigMap.
 func (l *reconciliation) beginChange(c *leaderChange) {
-	c.run = moves.NewRun(c.mover, l.env.Clock)
+	c.run = moves.NewRun(c.kind, l.env.Clock)
 	c.demoted = l.demoted
-	l.retained.change = c
+	l.inMemory.change = c
 	l.setStatus(c, leadership.ChangingLeaders, c.messagePrefix)
 }
 
 func (l *reconciliation) setStatus(c *leaderChange, state leadership.State, message string) {
 	status := leadership.Status{State: state, Message: message}
-	if c.mover == moves.KeepBalanced {
+	if c.kind == moves.KeepBalanced {
 		l.record.Balance = status
 	} else {
 		l.record.Demotion = status
@@ -57,11 +57,11 @@ func (l *reconciliation) setStatus(c *leaderChange, state leadership.State, mess
 // advanceChange advances the current change by one round of requests to Kafka, and returns when to continue. Leader changes
 // copy no data, so nothing is in flight between two rounds, and a change that has to stop is simply dropped.
 func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, error) {
-	c := l.retained.change
-	job := driver.Job{Cluster: l.cluster(), Holder: l.holder(c.mover), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
+	c := l.inMemory.change
+	job := driver.Job{Cluster: l.cluster(), Holder: l.lockHolder(c.kind), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
 	interrupter, _ := l.env.Locks.InterruptedBy(job.Cluster.ID, job.Holder.Name)
 	if why := l.whyChangeStops(c, interrupter.Name); why != "" {
-		l.retained.change = nil
+		l.inMemory.change = nil
 		l.setStatus(c, leadership.Waiting, why)
 		l.event(driver.ReasonRebalanceStopped, c.messagePrefix+": stopped: "+why)
 		return driver.ShortPause, nil
@@ -79,21 +79,21 @@ func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, erro
 		}
 		return result.Again, nil
 	}
-	l.retained.change = nil
+	l.inMemory.change = nil
 	return l.reportResult(c, result), nil
 }
 
 // reportResult reports the end of a change, and returns when to look again.
 func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time.Duration {
 	if result.State == moves.Succeeded {
-		l.retained.reportedEvents.End(driver.ReasonLeadersNotChanged)
+		l.inMemory.reportedEvents.End(driver.ReasonLeadersNotChanged)
 		l.event(driver.ReasonLeadersChanged,
 			words.Join(append([]string{c.messagePrefix + ": done" + c.successSuffix}, result.Verdict.Warnings...), "; "))
 		l.recordGoalMet(c.plan.Operation)
 		return driver.ShortPause
 	}
 	leftOut := slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps)
-	if result.State != moves.Failed && c.mover == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
+	if result.State != moves.Failed && c.kind == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
 		l.setStatus(c, leadership.Waiting, c.messagePrefix+": "+describeWait(leftOut, result.Verdict))
 		return baseInterval // the next plan retries the partitions
 	}

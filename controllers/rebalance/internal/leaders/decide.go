@@ -22,9 +22,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// situation is the Kubernetes state that decides whether the partition leaders of a Kafka may change. The functions in this
-// file only compute: they call neither Kubernetes nor Kafka.
-type situation struct {
+// kubernetesState is what was read from Kubernetes to decide whether the partition leaders of a Kafka may change. The
+// functions in this file only compute: they call neither Kubernetes nor Kafka.
+type kubernetesState struct {
 	kafka *apiv1.Kafka
 	// policy says which kinds of changes the Kafka's annotations and related resources allow.
 	policy moves.Policy
@@ -43,18 +43,18 @@ type situation struct {
 }
 
 // hasDemotions reports whether brokers have to be demoted or promoted.
-func (s *situation) hasDemotions() bool {
+func (s *kubernetesState) hasDemotions() bool {
 	return s.kafka.Annotations[apiv1.AnnotationDemote] != "" || len(s.record.Demoted) > 0
 }
 
 // whyChangesAreBlocked returns why the policy forbids all changes of leaders, or "" if it allows them.
-func (s *situation) whyChangesAreBlocked() string {
+func (s *kubernetesState) whyChangesAreBlocked() string {
 	return s.policy.Blocker(moves.Demotion).Explain("no leader is changed")
 }
 
 // describeMisconfiguration returns the message of whyChangesAreBlocked if the user has to correct something. It returns "" if
 // the cause is a deliberate pause, or a cluster that has not started yet.
-func (s *situation) describeMisconfiguration() string {
+func (s *kubernetesState) describeMisconfiguration() string {
 	switch s.policy.Blocker(moves.Demotion).Cause {
 	case moves.MovesPaused, moves.ReconciliationPaused, moves.NotStarted:
 		return ""
@@ -67,8 +67,10 @@ func (s *situation) describeMisconfiguration() string {
 //
 // It finds other rebalances by their stored state instead of by the cluster's lock, because after a restart of the operator
 // they may not have taken the lock again yet.
-func (s *situation) whyBalanceWaits() string {
-	pools := s.policy.StrimziScaling(s.scaling.Known)
+func (s *kubernetesState) whyBalanceWaits() string {
+	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.scaling.Known count as
+	// new. Unconfirmed brokers are in a node pool whose latest change Strimzi has not processed yet.
+	brokerChanges := s.policy.StrimziScaling(s.scaling.Known)
 	switch runningIndex := slices.IndexFunc(s.rebalances, isMoving); {
 	case s.scalingErr != nil:
 		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.OfScaling(s.kafka).Key, driver.Cause(s.scalingErr))
@@ -76,10 +78,12 @@ func (s *situation) whyBalanceWaits() string {
 		return kafkarebalance.Holder(s.rebalances[runningIndex]).Name + " is running"
 	case s.scaling.Running() || s.isRequestApproved():
 		return strimziscaling.HolderName(driver.ClusterOf(s.kafka).Name) + " is running"
-	case !pools.Settled() || len(pools.Unconfirmed) > 0:
+	case !brokerChanges.Settled() || len(brokerChanges.Unconfirmed) > 0:
 		return "brokers are being added, changed or removed"
 	case !conditions.Ready(s.kafka.Status.Conditions) || s.kafka.Status.ObservedGeneration < s.kafka.Generation:
 		return "the Kafka is not ready, or a change of it is being rolled out"
+	// A user's request awaits approval. s.record.Request() is the request that this reconciler has made itself, which does not
+	// count.
 	case s.scaling.Request.Text != s.record.Request() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "other leaders would outdate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
@@ -93,12 +97,12 @@ func (s *situation) whyBalanceWaits() string {
 
 // offerMayBeRunning reports whether the rebalance that this reconciler has offered may have been approved and not have ended
 // yet. It must not be withdrawn then.
-func (s *situation) offerMayBeRunning() bool {
+func (s *kubernetesState) offerMayBeRunning() bool {
 	return s.scalingErr != nil || s.offeredRebalance != nil && isMoving(s.offeredRebalance) ||
 		s.scaling.Request.Text == s.record.Request() && s.isRequestApproved()
 }
 
-func (s *situation) isRequestApproved() bool {
+func (s *kubernetesState) isRequestApproved() bool {
 	return s.scaling.Request.Starts(s.scaling.Plan, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
 }
 
@@ -113,8 +117,8 @@ func awaitsApproval(state apiv1.RebalanceState) bool {
 
 // whyChangeStops returns why a running change of leaders has to stop, or "" if it can continue. interruptedBy names the more
 // urgent operation that has asked for the cluster's lock, if any.
-func (s *situation) whyChangeStops(c *leaderChange, interruptedBy string) string {
-	isBalancing := c.mover == moves.KeepBalanced
+func (s *kubernetesState) whyChangeStops(c *leaderChange, interruptedBy string) string {
+	isBalancing := c.kind == moves.KeepBalanced
 	switch {
 	case interruptedBy != "":
 		return interruptedBy + " goes first"
@@ -126,14 +130,14 @@ func (s *situation) whyChangeStops(c *leaderChange, interruptedBy string) string
 	return s.whyChangesAreBlocked()
 }
 
-// waitsForReassignments reports whether all partitions that a plan of leader changes leaves out only have to wait. Such a
-// plan needs no warning, because it is made again later. A partition has to wait in two cases:
+// waitsForReassignments reports whether waiting is enough for every partition that the plan p skips. Such a plan needs no
+// warning, because it is made again later. Waiting is enough for a partition in two cases:
 //
 //   - It is being reassigned.
 //   - It has a replica on a broker that a scale-down is emptying. That broker is cordoned, so Kafka refuses to reorder the
 //     partition's replicas until the replica has been moved.
-func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closed moves.Closed) bool {
-	isDraining := func(id int32) bool { return closed[id] == moves.Draining }
+func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closedBrokers moves.Closed) bool {
+	isDraining := func(id int32) bool { return closedBrokers[id] == moves.Draining }
 	moving := map[observed.TopicPartition]bool{}
 	for i := range snapshot.Partitions {
 		if partition := &snapshot.Partitions[i]; partition.Reassigning() || slices.ContainsFunc(partition.Replicas, isDraining) {
@@ -170,10 +174,10 @@ func describeLeftOut(leftOut []placement.LeftOut) (text string) {
 	return text
 }
 
-// describeHiddenTraffic returns a suffix for a message. It says which traffic is not measured for lack of permissions, which
+// describeMissingACLs returns a suffix for a message. It says which traffic is not measured for lack of permissions, which
 // can make a busy broker look quiet. The text names no consumer groups, so that the ConfigMap is not rewritten as they come
 // and go.
-func describeHiddenTraffic(m *traffic.Measurement) (text string) {
+func describeMissingACLs(m *traffic.Measurement) (text string) {
 	if m == nil {
 		return ""
 	}

@@ -22,6 +22,8 @@ import (
 // Normally it begins a change of leaders. If the plan has nothing to change, it asks Kafka whether the brokers are already
 // demoted or promoted, and puts the answer into l.record, the state in the leaders ConfigMap.
 func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot) error {
+	// l.demoted has the brokers that the annotation lists. l.record.Demoted has the brokers that were demoted earlier and have
+	// not got their leaders back. l.record.Demotion is the status that the user sees.
 	decision := leadership.DecideDemotion(snapshot, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
 	l.record.Demoted = decision.Record
 	l.record.Demotion = leadership.Status{}
@@ -58,7 +60,8 @@ func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot
 	if len(failures) == 0 {
 		state = leadership.Waiting
 	}
-	if messages := slices.Concat(failures, waits, decision.Waits[:min(len(decision.Waits), words.Few)]); len(messages) > 0 {
+	const maxBrokerMessages = words.Few
+	if messages := slices.Concat(failures, waits, decision.Waits[:min(len(decision.Waits), maxBrokerMessages)]); len(messages) > 0 {
 		l.record.Demotion = leadership.Status{State: state, Message: strings.TrimPrefix(l.record.Demotion.Message+"; "+strings.Join(messages, "; "), "; ")}
 	}
 	return nil
@@ -74,14 +77,14 @@ func (l *reconciliation) planChange(snapshot *proposal.Snapshot, op placement.Op
 	if err != nil {
 		return nil, err
 	}
-	closed, _ := l.policy.Closed() // an error here would already have made taking the snapshot fail
+	closedBrokers, _ := l.policy.Closed() // an error here would already have made taking the snapshot fail
 	prefix := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
 		prefix = "Giving leaders back to "
 	}
 	return &leaderChange{
-		mover: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.Few),
-		waitsForReassignments: waitsForReassignments(plan, snapshot, closed),
+		kind: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.Few),
+		waitsForReassignments: waitsForReassignments(plan, snapshot, closedBrokers),
 	}, nil
 }
 

@@ -18,8 +18,9 @@ import (
 // reconciliation holds what one call of Reconcile has read about a Kafka whose leaders may have to change.
 type reconciliation struct {
 	*Reconciler
-	situation
-	retained *retainedState
+	kubernetesState
+	// inMemory is kept between reconciliations. Unlike the state in the leaders ConfigMap, it is lost in a restart.
+	inMemory *inMemoryState
 	// recordErr is set if the ConfigMap <kafka>-sluice-leaders belongs to somebody else or cannot be parsed. It must not be
 	// written then.
 	recordErr error
@@ -34,7 +35,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	if kafka == nil || kafka.DeletionTimestamp != nil {
 		return nil, err
 	}
-	l := &reconciliation{Reconciler: r, situation: situation{kafka: kafka}, retained: r.retainedStates.Of(kafka)}
+	l := &reconciliation{Reconciler: r, kubernetesState: kubernetesState{kafka: kafka}, inMemory: r.inMemoryStates.Of(kafka)}
 	data, hasRecord, err := r.store.Read(ctx, records.OfLeaders(kafka))
 	switch {
 	case errors.Is(err, records.ErrNameTaken):
@@ -50,9 +51,10 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	return l, nil
 }
 
-// readSituation reads the resources that say whether leaders may change, and the stored state of the cluster's other
-// rebalances. If Sluice runs the cluster, these are its KafkaRebalances. If Strimzi runs it, their state is in a ConfigMap.
-func (l *reconciliation) readSituation(ctx context.Context) (err error) {
+// readPolicyAndOtherRebalances reads the resources that say whether leaders may change, and the stored state of the cluster's
+// other rebalances. If Sluice runs the cluster, these are its KafkaRebalances. If Strimzi runs it, their state is in a
+// ConfigMap.
+func (l *reconciliation) readPolicyAndOtherRebalances(ctx context.Context) (err error) {
 	if l.policy, err = l.env.ReadPolicy(ctx, l.kafka); err != nil {
 		return err
 	}
@@ -68,7 +70,8 @@ func (l *reconciliation) readSituation(ctx context.Context) (err error) {
 	l.rebalances, err = l.env.RebalancesOf(ctx, l.kafka)
 	l.rebalances = slices.DeleteFunc(l.rebalances, (*apiv1.KafkaRebalance).IsTemplate)
 	for _, r := range l.rebalances {
-		if r.Name == offerName(l.kafka) && metav1.IsControlledBy(r, l.kafka) {
+		// Find the KafkaRebalance that this reconciler has created to offer the user a remedy for uneven traffic.
+		if r.Name == offeredRebalanceName(l.kafka) && metav1.IsControlledBy(r, l.kafka) {
 			l.offeredRebalance = r
 		}
 	}

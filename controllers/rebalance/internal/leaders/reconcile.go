@@ -1,7 +1,7 @@
 // Package leaders changes partition leaders for two annotations of a Kafka, whether Sluice or Strimzi runs it.
 // sluice.dev/demote lists brokers that must lead no partitions, and sluice.dev/keep-balanced asks to even out the brokers'
-// traffic. The package leadership and decide.go make the decisions. The state (the record) is in the ConfigMap
-// <kafka>-sluice-leaders.
+// traffic. The decisions are made in decide.go and in internal/rebalance/leadership. The state (the record) is in the
+// ConfigMap <kafka>-sluice-leaders.
 //
 // Plans that only change leaders copy no data and set no throttles, so they are not stored: a plan may be dropped at any
 // time, and is made again.
@@ -39,17 +39,17 @@ type Reconciler struct {
 	minImbalanceDuration time.Duration
 	store                records.Store
 	executions           *driver.Executions
-	retainedStates       perobject.Store[retainedState]
+	inMemoryStates       perobject.Store[inMemoryState]
 }
 
-// retainedState is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty, so
+// inMemoryState is what is remembered of a Kafka between reconciliations. After a restart of the operator it is empty, so
 // traffic has to be uneven for the whole minImbalanceDuration again before leaders change.
-type retainedState struct {
+type inMemoryState struct {
 	imbalances leadership.Watch
 	// change is nil unless leaders are changing.
 	change *leaderChange
-	// advice is the status that told the user what to do about the last imbalance that changing leaders could not relieve.
-	// advisedAt is when that was. Before the first advice, advisedAt is when this process first read the Kafka.
+	// advice tells the user what to do about uneven traffic. It is set when changing leaders cannot help, and advisedAt is
+	// when that last happened. Before the first advice, advisedAt is when this process first read the Kafka.
 	advice         leadership.Status
 	advisedAt      time.Time
 	reportedEvents events.Once[driver.EventReason]
@@ -77,15 +77,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	if l == nil {
 		r.executions.End(holderName(k))
 		if err == nil {
-			r.retainedStates.Forget(k)
+			r.inMemoryStates.Forget(k)
 		}
 		return ctrl.Result{}, err
 	}
 	requeueAfter, err := l.reconcileAndWriteStatus(ctx)
 	if err != nil {
-		l.retained.change = nil
+		l.inMemory.change = nil
 	}
-	if l.retained.change == nil {
+	if l.inMemory.change == nil {
 		r.executions.End(holderName(k))
 	}
 	if apierrors.IsConflict(err) {
@@ -101,7 +101,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 // returns when to reconcile again.
 func (l *reconciliation) reconcileAndWriteStatus(ctx context.Context) (time.Duration, error) {
 	if err := l.recordErr; err != nil {
-		l.retained.change = nil
+		l.inMemory.change = nil
 		l.reportUnusableRecord(err)
 		return driver.RecheckInterval, nil
 	}
@@ -118,10 +118,10 @@ func (l *reconciliation) reconcileAndWriteStatus(ctx context.Context) (time.Dura
 // continueOrBeginChange continues the running change of leaders, or else checks whether a new change is needed. Demotions
 // come before balancing, because a user is waiting for them.
 func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Duration, error) {
-	if err := l.readSituation(ctx); err != nil {
+	if err := l.readPolicyAndOtherRebalances(ctx); err != nil {
 		return 0, err
 	}
-	if l.retained.change != nil {
+	if l.inMemory.change != nil {
 		return l.advanceChange(ctx)
 	}
 	if err := l.expireAdvice(ctx); err != nil {
@@ -129,7 +129,7 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 	}
 	l.eventOnce(driver.ReasonRebalanceIgnored, l.describeMisconfiguration())
 	if why := l.whyChangesAreBlocked(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
-		l.retained.imbalances.Reset()
+		l.inMemory.imbalances.Reset()
 		l.dropChangeAndWait(why)
 		return baseInterval, nil
 	}
@@ -138,10 +138,10 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 		return 0, err
 	}
 	err = l.demote(ctx, snapshot)
-	if err == nil && l.retained.change == nil {
+	if err == nil && l.inMemory.change == nil {
 		err = l.balance(ctx, snapshot)
 	}
-	if l.retained.change != nil {
+	if l.inMemory.change != nil {
 		return driver.Immediately, err
 	}
 	return baseInterval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
@@ -150,7 +150,7 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 // dropChangeAndWait drops the running change, and records why both demotions and balancing wait. It does not reset how long an
 // imbalance has lasted, so that one failed request does not postpone balancing.
 func (l *reconciliation) dropChangeAndWait(why string) {
-	l.retained.change = nil
+	l.inMemory.change = nil
 	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 	l.record.Demotion = l.record.Balance
 }
@@ -165,7 +165,8 @@ func (l *reconciliation) writeRecord(ctx context.Context) error {
 	if !l.hasDemotions() {
 		l.record.Demotion = leadership.Status{}
 	}
-	if l.kafka.KeepsBalanced() || l.hasDemotions() || !l.record.OfferedAt.IsZero() {
+	hasProposedRebalance := !l.record.OfferedAt.IsZero()
+	if l.kafka.KeepsBalanced() || l.hasDemotions() || hasProposedRebalance {
 		return l.store.Write(ctx, records.OfLeaders(l.kafka), func(before map[string]string) map[string]string {
 			l.record.NoteChanges(before, l.env.Clock.Now())
 			return l.record.Data(before)
@@ -188,7 +189,7 @@ func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Even
 // eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
 // the problem as over, so that it is reported again if it returns.
 func (l *reconciliation) eventOnce(why driver.EventReason, text string) {
-	if l.retained.reportedEvents.IsNew(why, text) {
+	if l.inMemory.reportedEvents.IsNew(why, text) {
 		l.event(why, text)
 	}
 }

@@ -40,6 +40,8 @@ func describeChange(before, next health.Record) (eventType, message string) {
 	}
 	sentences := []string{"The health of the cluster is " + string(next.State)}
 	for _, p := range next.Problems {
+		// Kind.State is the state of a cluster that has only this problem. A mere risk leaves the cluster Healthy, and is not
+		// mentioned in the Event.
 		if p.Kind.State() != health.Healthy {
 			sentences = append(sentences, p.Message)
 		}

@@ -26,6 +26,7 @@ func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cl
 	if err != nil {
 		return err
 	}
+	// next is the ConfigMap that should replace stored. It is nil, without an error, if there is nothing to write.
 	next, err := facts.Next(resource, stored, factsOf(cluster, observedAt), observedAt)
 	switch {
 	case next == nil:
@@ -48,6 +49,7 @@ func factsOf(cluster *health.Cluster, observedAt time.Time) *facts.Cluster {
 	}
 	current := facts.Of(observed.Cluster{
 		At: observedAt, Registration: observed.Known(cluster.Registration),
+		// The partitions count as unknown if cluster.Stale holds an error, which says that the metadata may be outdated.
 		Partitions: observed.From(cluster.Partitions, cluster.Stale), LogDirs: cluster.LogDirs,
 	})
 	current.ExpiresAt = new(observedAt.Add(facts.Lifetime))

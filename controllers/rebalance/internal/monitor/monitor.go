@@ -117,6 +117,7 @@ func (r *Reconciler) observeAndPublish(ctx context.Context, k driver.Key, resour
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to publish the facts for admission", "configMap", facts.Name(resource.Name))
 		}
 	}
+	// next is the health to publish. Problems that were already published keep the time at which they began.
 	next := h.published.Next(findings, r.env.Clock.Now())
 	if wait := h.remainingConfirmationDelay(next, r.env.Clock.Now()); wait > 0 {
 		return ctrl.Result{RequeueAfter: wait}, nil
@@ -217,8 +218,8 @@ func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Clu
 		return nil, err
 	}
 	defer admin.Close()
-	// driver.Kafka is a released interface, so the methods of health.Kafka cannot be added to it without breaking its
-	// implementations.
+	// Programs that embed the controller implement driver.Kafka under its public name, rebalance.Kafka. Adding the methods of
+	// health.Kafka to that interface would break these programs, hence the type assertion.
 	healthClient, ok := admin.(health.Kafka)
 	if !ok {
 		return nil, errors.New("the client of this program cannot read topic configs")

@@ -41,7 +41,7 @@ type cordonWait struct {
 func (r *reconciliation) awaitCordon(ctx context.Context) (isWaiting bool, requeueAfter time.Duration, err error) {
 	dirsToEmpty := kafkarebalance.EmptiedDirs(r.Rebalance)
 	now := r.env.Clock.Now()
-	wait := &r.retained.cordonWait
+	wait := &r.inMemory.cordonWait
 	if wait.sessionID != r.Rebalance.Status.SessionID {
 		*wait = cordonWait{sessionID: r.Rebalance.Status.SessionID, since: now}
 	}
@@ -73,8 +73,9 @@ func (r *reconciliation) awaitCordon(ctx context.Context) (isWaiting bool, reque
 	return false, 0, nil
 }
 
-// describeUncordonedDirs returns, for each broker, a phrase that names those of dirs that Kafka may still put new replicas
-// into. dirs has the paths of log directories by broker ID. An error may be errCordonsUnsupported.
+// describeUncordonedDirs checks which of the given log directories are not cordoned yet. It returns one phrase for each broker
+// that has such directories, such as "/data-1 of broker 3". dirs has the paths by broker ID. An error may be
+// errCordonsUnsupported.
 func (r *reconciliation) describeUncordonedDirs(ctx context.Context, dirs map[int32][]string) ([]string, error) {
 	e, err := r.executions.Open(ctx, r.job())
 	if err != nil {
@@ -90,7 +91,7 @@ func (r *reconciliation) describeUncordonedDirs(ctx context.Context, dirs map[in
 	}
 	var uncordoned []string
 	for _, id := range slices.Sorted(maps.Keys(dirs)) {
-		brokerDirs, err := e.Client.Replicas(ctx, id)
+		brokerDirs, err := e.Client.Replicas(ctx, id) // returns the broker's log directories with their replicas
 		if err != nil {
 			uncordoned = append(uncordoned, fmt.Sprintf("those of broker %d (%v)", id, err))
 			continue

@@ -36,12 +36,15 @@ func (r *Slots) Release(namespace string) {
 	delete(r.namespaces, namespace)
 }
 
+// callsCruiseControl reports whether this reconciliation will call a Cruise Control. A new proposal uses the Cruise Control
+// that the Kafka's annotation names. An existing proposal stays with the Cruise Control that made it, whose URL is stored in
+// status.sessionId.
 func (r *reconciliation) callsCruiseControl() bool {
 	switch r.decision.Verb {
 	case kafkarebalance.Propose:
 		return r.CruiseControl.URL != ""
 	case kafkarebalance.Move, kafkarebalance.Halt:
-		return r.session().CruiseControl.URL != ""
+		return r.storedSession().CruiseControl.URL != ""
 	}
 	return false
 }

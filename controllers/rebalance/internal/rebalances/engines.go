@@ -21,8 +21,9 @@ import (
 
 // engine plans and executes the moves of a KafkaRebalance.
 type engine interface {
-	// offer makes a proposal, together with the status that presents it to the user. An error may be moves.ErrInvalid.
-	offer(ctx context.Context) (kafkarebalance.Offer, error)
+	// makeProposal returns an Offer, which is a proposal together with the status that presents it to the user. An error may
+	// be moves.ErrInvalid.
+	makeProposal(ctx context.Context) (kafkarebalance.Offer, error)
 	// move advances the execution of the proposal that the status names by one step, without waiting for the moves to finish.
 	move(ctx context.Context, settings executor.Settings) moves.Result
 	// verify checks, when the moves are over, whether the rebalance has achieved what was requested.
@@ -43,8 +44,8 @@ const topicMatchTimeout = 10 * time.Second
 
 type builtinEngine struct{ *reconciliation }
 
-func (b builtinEngine) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
-	request := driver.PlanRequest{Policy: b.policy, Holder: b.holder(), Mode: kafkarebalance.PlannedMode(b.Rebalance)}
+func (b builtinEngine) makeProposal(ctx context.Context) (none kafkarebalance.Offer, err error) {
+	request := driver.PlanRequest{Policy: b.policy, Holder: b.lockHolder(), Mode: kafkarebalance.PlannedMode(b.Rebalance)}
 	request.Operation = func(snapshot *proposal.Snapshot) (placement.Operation, error) {
 		ctx, cancel := context.WithTimeout(ctx, topicMatchTimeout)
 		defer cancel()
@@ -57,11 +58,11 @@ func (b builtinEngine) offer(ctx context.Context) (none kafkarebalance.Offer, er
 	}
 	wantsTraffic := kafkarebalance.WantsTraffic(b.Rebalance, b.policy.Kafka)
 	if wantsTraffic {
-		if request.Traffic, err = b.measurements.ForPlan(b.cluster(), request.Mode, &b.retained.trafficWait); err != nil {
+		if request.Traffic, err = b.measurements.ForPlan(b.cluster(), request.Mode, &b.inMemory.trafficWait); err != nil {
 			return none, err
 		}
 	}
-	p, err := b.executions.Plan(ctx, b.retained.run, request)
+	p, err := b.executions.Plan(ctx, b.inMemory.tracker, request)
 	if err != nil {
 		return none, err
 	}
@@ -73,7 +74,7 @@ func (b builtinEngine) offer(ctx context.Context) (none kafkarebalance.Offer, er
 }
 
 func (b builtinEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return b.retained.run.Move(ctx, b.executions.Builtin(b.job(), b.policy), settings)
+	return b.inMemory.tracker.Move(ctx, b.executions.Builtin(b.job(), b.policy), settings)
 }
 
 type cruiseControlEngine struct {
@@ -81,21 +82,22 @@ type cruiseControlEngine struct {
 	client ccexecutor.CruiseControl
 }
 
-// offer asks Cruise Control for a dry run. Cruise Control decides on the reassignments itself, so the stored proposal lists
-// none. It only has the operation, and the throttles to restore afterward.
-func (c cruiseControlEngine) offer(ctx context.Context) (none kafkarebalance.Offer, err error) {
+// makeProposal asks Cruise Control for a dry run. Cruise Control decides on the reassignments itself, so the stored proposal
+// lists none. It only has the operation, and the throttles to restore afterward.
+func (c cruiseControlEngine) makeProposal(ctx context.Context) (none kafkarebalance.Offer, err error) {
 	request, err := kafkarebalance.Request(c.Rebalance)
 	if err != nil {
 		return none, moves.Invalid(err)
 	}
+	// Brokers that must get no new replicas are treated as cordoned, even if Kafka does not report a cordon for them.
 	closedBrokers, err := c.policy.Closed()
 	if err != nil {
 		return none, err
 	}
-	if err := c.executions.Lock(c.cluster(), c.holder()); err != nil {
+	if err := c.executions.Lock(c.cluster(), c.lockHolder()); err != nil {
 		return none, err
 	}
-	defer c.executions.End(c.holder().Name)
+	defer c.executions.End(c.lockHolder().Name)
 	kafka, err := c.env.Connect(ctx, c.cluster())
 	if err != nil {
 		return none, err
@@ -142,11 +144,11 @@ func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, ord
 	if !needed {
 		return none, nil
 	}
-	result, err := c.client.Submit(ctx, request, c.retained.dryRunTask)
-	c.retained.dryRunTask = ""
+	result, err := c.client.Submit(ctx, request, c.inMemory.dryRunTask)
+	c.inMemory.dryRunTask = ""
 	switch {
 	case errors.Is(err, cruisecontrol.ErrPending):
-		c.retained.dryRunTask = result.Task
+		c.inMemory.dryRunTask = result.Task
 	case cluster.Final(request, err):
 		return none, moves.Invalid(err)
 	}
@@ -154,7 +156,8 @@ func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, ord
 }
 
 func (c cruiseControlEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return c.retained.run.Move(ctx, moves.Engine{Turn: c.advanceTask, IsCruiseControl: true}, settings)
+	// moves.Engine only wraps the function that Move calls once to advance the execution.
+	return c.inMemory.tracker.Move(ctx, moves.Engine{Turn: c.advanceTask, IsCruiseControl: true}, settings)
 }
 
 // advanceTask starts, polls or stops the task in which Cruise Control executes the proposal.
@@ -170,6 +173,8 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 		return none, err
 	}
 	if e.CruiseControl == nil {
+		// Begun means that Cruise Control may already have moved replicas, as before a restart of the operator. That is
+		// possible if the finalizer was already there, because it is added before the first move, and is assumed for a stop.
 		e.CruiseControl = &ccexecutor.Execution{
 			CruiseControl: c.client, Kafka: e.Client, Clock: c.env.Clock,
 			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), Rates: e.Plan.Throttles.Rates, Begun: c.hadFinalizer || settings.Stop,

@@ -34,7 +34,7 @@ func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, leftBehi
 
 // eventOnce records an Event unless the last one for this reason had the same message.
 func (r *reconciliation) eventOnce(reason driver.EventReason, format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); r.retained.reportedEvents.IsNew(reason, text) {
+	if text := fmt.Sprintf(format, args...); r.inMemory.reportedEvents.IsNew(reason, text) {
 		r.event(reason, "%s", text)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// state is what one reconciliation has read from Kubernetes about a KafkaRebalance and its cluster.
-type state struct {
+// gatheredInput is what one reconciliation has read from Kubernetes about a KafkaRebalance and its cluster.
+type gatheredInput struct {
 	kafkarebalance.Input
 	// policy says whether and where replicas may be moved. policy.Kafka is nil if the Kafka is missing or being deleted.
 	policy moves.Policy
@@ -23,33 +23,33 @@ type state struct {
 	hadFinalizer bool
 }
 
-// session parses status.sessionId, which says where the current proposal is stored, and for which request and engine it was
-// made.
-func (s *state) session() kafkarebalance.Session {
+// storedSession parses status.sessionId, which says where the current proposal is stored, and for which request and engine it
+// was made.
+func (s *gatheredInput) storedSession() kafkarebalance.Session {
 	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
 }
 
-// holder returns the identity under which the KafkaRebalance locks its cluster.
-func (s *state) holder() moves.Holder { return kafkarebalance.Holder(s.Rebalance) }
+// lockHolder returns the identity under which the KafkaRebalance locks its cluster.
+func (s *gatheredInput) lockHolder() moves.Holder { return kafkarebalance.Holder(s.Rebalance) }
 
-// record identifies the ConfigMaps that store the progress and the proposals of the KafkaRebalance.
-func (s *state) record() records.Record { return records.OfRebalance(s.Rebalance) }
+// configMaps identifies the ConfigMaps that store the progress and the proposals of the KafkaRebalance.
+func (s *gatheredInput) configMaps() records.Record { return records.OfRebalance(s.Rebalance) }
 
 // cluster returns the cluster to connect to. The connection always uses the internal listeners of Sluice's own pods, even if
 // the Kafka has just been handed back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
-func (s *state) cluster() driver.Cluster {
+func (s *gatheredInput) cluster() driver.Cluster {
 	c := driver.ClusterOf(s.policy.Kafka)
 	c.RunByStrimzi = false
 	return c
 }
 
 // gather reads a KafkaRebalance, its Kafka and the related resources. It returns nil if the KafkaRebalance is gone.
-func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*state, error) {
+func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*gatheredInput, error) {
 	rebalance, err := driver.Get[apiv1.KafkaRebalance](ctx, r.env.Live, k)
 	if rebalance == nil {
 		return nil, err
 	}
-	s := &state{hadFinalizer: controllerutil.ContainsFinalizer(rebalance, apiv1.FinalizerRebalance)}
+	s := &gatheredInput{hadFinalizer: controllerutil.ContainsFinalizer(rebalance, apiv1.FinalizerRebalance)}
 	if name := kafkarebalance.KafkaOf(rebalance); name != "" {
 		kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, driver.Key{Namespace: k.Namespace, Name: name})
 		if kafka != nil && kafka.DeletionTimestamp == nil {

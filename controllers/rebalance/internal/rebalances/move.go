@@ -44,7 +44,7 @@ func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
 
 // execute advances the rebalance by one step, and reports its progress or its end.
 func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
-	result := r.advanceEngine(ctx, false)
+	result := r.advanceEngine(ctx, continueMoves)
 	switch result.State {
 	case moves.Blocked:
 		return r.reportBlocked(ctx, result.Err)
@@ -63,11 +63,14 @@ func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
 	return result.Again, r.reportProgress(ctx, result.Progress)
 }
 
+// Values for the parameter stop of advanceEngine.
+const continueMoves, stopMoves = false, true
+
 // advanceEngine has the engine (Sluice's executor or Cruise Control) advance the moves once, or wind them down if stop is set.
 func (r *reconciliation) advanceEngine(ctx context.Context, stop bool) moves.Result {
 	settings := kafkarebalance.Settings(r.Rebalance)
 	settings.Stop = stop
-	result := r.engineFor(r.session()).move(ctx, settings)
+	result := r.engineFor(r.storedSession()).move(ctx, settings)
 	if result.Err == nil {
 		r.env.Metrics.Progress(r.Rebalance.Namespace, r.Rebalance.Name, result.Progress)
 	}
@@ -78,7 +81,7 @@ func (r *reconciliation) advanceEngine(ctx context.Context, stop bool) moves.Res
 func (r *reconciliation) beginRebalance(ctx context.Context) (time.Duration, error) {
 	err := r.checkOtherRebalances(ctx)
 	if err == nil {
-		err = r.executions.Lock(r.cluster(), r.holder().InMode(kafkarebalance.PlannedMode(r.Rebalance)))
+		err = r.executions.Lock(r.cluster(), r.lockHolder().InMode(kafkarebalance.PlannedMode(r.Rebalance)))
 	}
 	if err != nil {
 		return r.reportWait(ctx, err)
@@ -88,15 +91,15 @@ func (r *reconciliation) beginRebalance(ctx context.Context) (time.Duration, err
 }
 
 func (r *reconciliation) job() driver.Job {
-	return driver.Job{Cluster: r.cluster(), Holder: r.holder(), Load: r.loadPlan}
+	return driver.Job{Cluster: r.cluster(), Holder: r.lockHolder(), Load: r.loadPlan}
 }
 
 func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
-	p, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan)
+	p, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().Plan)
 	// Cruise Control knows the reassignments itself, so its task can be polled or stopped without the stored proposal. Sluice
 	// then only loses the earlier throttle rates, which it would have restored afterward.
 	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
-	if isUnavailable && r.session().CruiseControl.URL != "" {
+	if isUnavailable && r.storedSession().CruiseControl.URL != "" {
 		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
 			"cannot be restored, because %v. If there were any, set them again when it has ended", err)
 		return &proposal.Proposal{ClusterID: r.cluster().ID}, nil
@@ -119,7 +122,8 @@ func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 // reportProgress writes the progress of a rebalance to the status and the progress ConfigMap, normally at most once per
 // driver.ProgressInterval.
 func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress) error {
-	wasJustWritten := r.env.Clock.Since(r.retained.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
+	// A warning about the annotation strimzi.io/rebalance is written at once, because the user has just set that annotation.
+	wasJustWritten := r.env.Clock.Since(r.inMemory.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
 	if wasJustWritten || r.Rebalance.DeletionTimestamp != nil {
 		return nil
 	}
@@ -130,7 +134,7 @@ func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress
 	if err := r.writeProgressConfigMap(ctx, &report, progressData); err != nil {
 		return err
 	}
-	if text := r.retained.cordonWait.warning; text != "" {
+	if text := r.inMemory.cordonWait.warning; text != "" {
 		report.Warn(string(driver.ReasonNotCordoned), text)
 	}
 	return r.writeStatus(ctx, report)

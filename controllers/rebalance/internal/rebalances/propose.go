@@ -28,9 +28,10 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	session := kafkarebalance.Session{
-		Kafka: r.policy.Kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.session().Plan, CruiseControl: r.CruiseControl,
+		Kafka: r.policy.Kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.storedSession().Plan, CruiseControl: r.CruiseControl,
 	}
-	offer, err := r.makeOffer(ctx, session)
+	// offer has the proposal, and the status and ConfigMap data that present it to the user.
+	offer, err := r.makeCheckedProposal(ctx, session)
 	switch {
 	case errors.Is(err, moves.ErrInvalid), errors.Is(err, sampler.ErrUnmeasured):
 		return 0, r.refuseRequest(ctx, session, err)
@@ -39,7 +40,7 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	case err != nil:
 		return r.reportWait(ctx, err)
 	}
-	if session.Plan, err = r.store.SavePlan(ctx, r.record(), session.Plan, offer.Proposal); err != nil {
+	if session.Plan, err = r.store.SavePlan(ctx, r.configMaps(), session.Plan, offer.Proposal); err != nil {
 		return r.reportWait(ctx, err)
 	}
 	report := offer.Report
@@ -47,7 +48,7 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	if err := r.writeProgressConfigMap(ctx, &report, offer.Data); err != nil {
 		return 0, err
 	}
-	if err := r.writeStatusAndClearAction(ctx, report); err != nil {
+	if err := r.writeStatusAndClearAnnotation(ctx, report); err != nil {
 		return 0, err
 	}
 	r.recordStateEvent(report, "")
@@ -57,6 +58,7 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 
 // refuseRequest reports a request that cannot be planned.
 func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalance.Session, cause error) error {
+	// With no ConfigMaps and no hash, status.sessionId names no stored proposal.
 	session.Plan.Count = 0
 	session.Plan.Hash = ""
 	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: cause.Error(), Session: &session}
@@ -72,12 +74,12 @@ func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalan
 			return err
 		}
 	}
-	return r.writeStatusAndClearAction(ctx, report)
+	return r.writeStatusAndClearAnnotation(ctx, report)
 }
 
 // pruneOldProposals deletes the stored proposals that are older than the proposal that the status names.
 func (r *reconciliation) pruneOldProposals(ctx context.Context) {
-	if err := r.store.PrunePlans(ctx, r.record(), r.session().Plan); err != nil {
+	if err := r.store.PrunePlans(ctx, r.configMaps(), r.storedSession().Plan); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
@@ -90,33 +92,33 @@ func (r *reconciliation) requeueDelayFor(state apiv1.RebalanceState) time.Durati
 	return 0
 }
 
-// makeOffer has the engine (Sluice's planner or Cruise Control) make an offer: a proposal, together with the status that
-// presents it to the user. If the proposal moves nothing, makeOffer also asks Kafka whether the cluster already is as
-// requested.
-func (r *reconciliation) makeOffer(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
+// makeCheckedProposal has the engine (Sluice's planner or Cruise Control) make a proposal. The returned Offer has that
+// proposal and the status that presents it to the user. If the proposal moves nothing, makeCheckedProposal also asks Kafka
+// whether the cluster already is as requested.
+func (r *reconciliation) makeCheckedProposal(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
 	_, engineErr := r.policy.CruiseControl()
 	if err := cmp.Or(engineErr, r.checkOtherRebalances(ctx)); err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	offer, err := r.engineFor(session).offer(ctx)
+	offer, err := r.engineFor(session).makeProposal(ctx)
 	if err != nil {
 		return offer, err
 	}
-	run := r.retained.run
-	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !run.IsReplanning() {
+	tracker := r.inMemory.tracker
+	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !tracker.IsReplanning() {
 		return offer, moves.Invalid(err)
 	}
 	if !offer.Empty {
-		if run.IsReplanning() {
+		if tracker.IsReplanning() {
 			offer.Report = offer.Report.Replanned()
 		}
 		return offer, nil
 	}
-	result := run.Verify(ctx, r.env.Checker(r.policy), goal.Of(offer.Proposal))
+	result := tracker.Verify(ctx, r.env.Checker(r.policy), goal.Of(offer.Proposal))
 	if result.State == moves.Verifying {
 		return offer, fmt.Errorf("%w: %s", kafkarebalance.ErrVerifying, result.Verdict.Why)
 	}
-	return offer.WithVerdict(r.Rebalance, result.Verdict, run.IsReplanning()), nil
+	return offer.WithVerdict(r.Rebalance, result.Verdict, tracker.IsReplanning()), nil
 }
 
 // reasonNameTaken is the reason of a warning condition: the progress ConfigMap cannot be written, because a ConfigMap of that
@@ -126,7 +128,7 @@ const reasonNameTaken = "NameTaken"
 // writeProgressConfigMap writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning
 // to the report.
 func (r *reconciliation) writeProgressConfigMap(ctx context.Context, report *kafkarebalance.Report, data map[string]string) error {
-	err := r.store.Write(ctx, r.record(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
+	err := r.store.Write(ctx, r.configMaps(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
 	if errors.Is(err, records.ErrNameTaken) {
 		report.Warn(reasonNameTaken, "the progress is not published: "+err.Error())
 		return nil

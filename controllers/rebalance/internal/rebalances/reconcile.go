@@ -25,11 +25,13 @@ import (
 
 // Reconciler reconciles KafkaRebalances, several of them concurrently.
 type Reconciler struct {
-	env            *driver.Env
-	measurements   *sampler.Measurements
-	store          records.Store
-	executions     *driver.Executions
-	retainedStates perobject.Store[retainedState]
+	env          *driver.Env
+	measurements *sampler.Measurements
+	store        records.Store
+	// executions has the cluster locks and the Kafka clients of the rebalances that are moving replicas.
+	executions *driver.Executions
+	// inMemoryStates has what is remembered of each KafkaRebalance between reconciliations, until the operator restarts.
+	inMemoryStates perobject.Store[inMemoryState]
 	// CruiseControlSlots limits how many reconciliations call a Cruise Control at the same time.
 	CruiseControlSlots Slots
 }
@@ -53,9 +55,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		r.forget(k)
 		return ctrl.Result{}, nil
 	}
-	current := &reconciliation{Reconciler: r, state: s, retained: r.retainedStates.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
-	if current.retained.run == nil {
-		current.retained.run = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
+	current := &reconciliation{Reconciler: r, gatheredInput: s, inMemory: r.inMemoryStates.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
+	if current.inMemory.tracker == nil {
+		current.inMemory.tracker = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
 	}
 	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.Next, "why", current.decision.Why)
 	if current.callsCruiseControl() {
@@ -78,15 +80,16 @@ func (r *Reconciler) forget(k driver.Key) {
 	gone.Namespace = k.Namespace
 	gone.Name = k.Name
 	r.executions.End(kafkarebalance.Holder(gone).Name)
-	r.retainedStates.Forget(k)
+	r.inMemoryStates.Forget(k)
 	r.env.Metrics.Forget(k.Namespace, k.Name)
 }
 
 // reconciliation holds the inputs and the decision of one call of Reconcile.
 type reconciliation struct {
 	*Reconciler
-	*state
-	retained *retainedState
+	*gatheredInput
+	inMemory *inMemoryState
+	// decision says what this reconciliation has to do.
 	decision kafkarebalance.Decision
 }
 
@@ -95,7 +98,7 @@ func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, erro
 	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
 		r.endExecution() // a rebalance that was about to begin may already hold the lock
 	}
-	r.retained.resetForDecision(r.decision)
+	r.inMemory.resetForDecision(r.decision)
 	switch d := r.decision; d.Verb {
 	case kafkarebalance.Enter:
 		return r.enterNextState(ctx)
@@ -106,7 +109,8 @@ func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, erro
 	case kafkarebalance.Release:
 		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
 	}
-	// There is nothing to do. Warn if that is because Strimzi still runs a Kafka that is annotated for Sluice.
+	// There is nothing to do. Warn if that is because Strimzi still runs a Kafka that is annotated for Sluice. r.policy holds
+	// the Kafka and the related resources that say whether its replicas may be moved.
 	if r.policy.Kafka == nil || r.policy.Blocker(moves.KafkaRebalance).Cause != moves.OtherOperator {
 		return 0, nil
 	}
@@ -118,7 +122,7 @@ func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, erro
 // enterNextState writes the state that was decided to the status.
 func (r *reconciliation) enterNextState(ctx context.Context) (time.Duration, error) {
 	d := r.decision
-	if err := r.writeStatusAndClearAction(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
+	if err := r.writeStatusAndClearAnnotation(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
 		return 0, err
 	}
 	if d.Next == apiv1.RebalancePendingProposal {
@@ -127,9 +131,9 @@ func (r *reconciliation) enterNextState(ctx context.Context) (time.Duration, err
 	return 0, nil
 }
 
-// writeStatusAndClearAction writes the status, and then removes the annotation strimzi.io/rebalance if its action (such as
+// writeStatusAndClearAnnotation writes the status, and then removes the annotation strimzi.io/rebalance if its action (such as
 // approve or refresh) was processed. In this order the user's action is not lost if the operator crashes in between.
-func (r *reconciliation) writeStatusAndClearAction(ctx context.Context, report kafkarebalance.Report) error {
+func (r *reconciliation) writeStatusAndClearAnnotation(ctx context.Context, report kafkarebalance.Report) error {
 	if err := r.writeStatus(ctx, report); err != nil {
 		return err
 	}
@@ -138,8 +142,8 @@ func (r *reconciliation) writeStatusAndClearAction(ctx context.Context, report k
 
 // endExecution unlocks the cluster, and drops what is remembered of the plan.
 func (r *reconciliation) endExecution() {
-	r.executions.End(r.holder().Name)
-	r.retained.run.EndPlan()
+	r.executions.End(r.lockHolder().Name)
+	r.inMemory.tracker.EndPlan()
 	r.env.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
 }
 
@@ -170,20 +174,20 @@ func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.
 	changed.Status = next
 	err := r.env.Writer.Status().Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("writing the status of %s: %w", r.holder().Name, err)
+		return fmt.Errorf("writing the status of %s: %w", r.lockHolder().Name, err)
 	}
 	r.Rebalance = changed
-	r.retained.statusWrittenAt = now
+	r.inMemory.statusWrittenAt = now
 	return nil
 }
 
 // editMetadata applies edit, which adds or removes a finalizer, and removes the annotation strimzi.io/rebalance if
-// removeAction is set. It patches the KafkaRebalance only if something has changed.
-func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, edit func(*apiv1.KafkaRebalance)) error {
+// removeAnnotation is set. It patches the KafkaRebalance only if something has changed.
+func (r *reconciliation) editMetadata(ctx context.Context, removeAnnotation bool, edit func(*apiv1.KafkaRebalance)) error {
 	before := r.Rebalance
 	changed := before.DeepCopy()
 	edit(changed)
-	if removeAction {
+	if removeAnnotation {
 		delete(changed.Annotations, apiv1.AnnotationRebalance)
 	}
 	if len(changed.Annotations) == len(before.Annotations) && len(changed.Finalizers) == len(before.Finalizers) {
@@ -191,7 +195,7 @@ func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, ed
 	}
 	err := r.env.Writer.Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("writing the annotations and finalizers of %s: %w", r.holder().Name, err)
+		return fmt.Errorf("writing the annotations and finalizers of %s: %w", r.lockHolder().Name, err)
 	}
 	r.Rebalance = changed
 	return nil

@@ -14,7 +14,7 @@ import (
 
 // stop begins or continues to stop a running rebalance. Stopping may take several reconciliations.
 func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
-	result := r.advanceEngine(ctx, true)
+	result := r.advanceEngine(ctx, stopMoves)
 	switch {
 	case result.State == moves.Stopping:
 		return result.Again, r.reportProgress(ctx, result.Progress)
@@ -33,15 +33,15 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 
 // enterStateAfterStop moves a KafkaRebalance whose moves have stopped to its next state, which depends on why it was stopped.
 func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
-	report, data := r.decision.Halted(r.Rebalance, result)
+	report, progressData := r.decision.Halted(r.Rebalance, result)
 	// A rebalance that was only paused stays in the state Rebalancing.
-	if report.State == apiv1.RebalanceRebalancing && r.session().CruiseControl.URL != "" {
+	if report.State == apiv1.RebalanceRebalancing && r.storedSession().CruiseControl.URL != "" {
 		if err := r.renewSessionID(ctx, &report); err != nil {
 			return 0, err
 		}
 		defer r.pruneOldProposals(ctx)
 	}
-	if err := r.endRebalance(ctx, report, data, result); err != nil {
+	if err := r.endRebalance(ctx, report, progressData, result); err != nil {
 		return 0, err
 	}
 	if report.State == "" || report.State == apiv1.RebalancePendingProposal {
@@ -50,21 +50,22 @@ func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.R
 	return 0, nil
 }
 
-// renewSessionID gives a paused Cruise Control rebalance a new status.sessionId. That ID includes the numbers of the
-// ConfigMaps with the proposal, so storing the proposal again changes it.
+// renewSessionID gives a paused Cruise Control rebalance a new status.sessionId. That ID says in which ConfigMaps the proposal
+// is stored, so storing the proposal again changes the ID: the proposal moves from <name>-plan-0 to <name>-plan-1, for
+// example.
 //
 // Sluice recognizes its tasks in Cruise Control by the ID. With the old ID, the resumed rebalance would find the stopped task
 // and take it for a failure.
 func (r *reconciliation) renewSessionID(ctx context.Context, report *kafkarebalance.Report) error {
-	if _, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
+	if _, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
 		return nil // keep the proposal for a version of Sluice that can read it
 	}
 	p, err := r.loadPlan(ctx)
 	if err != nil {
 		return err
 	}
-	session := r.session()
-	session.Plan, err = r.store.SavePlan(ctx, r.record(), session.Plan, p)
+	session := r.storedSession()
+	session.Plan, err = r.store.SavePlan(ctx, r.configMaps(), session.Plan, p)
 	report.Session = &session
 	return err
 }

@@ -14,20 +14,22 @@ import (
 // verify asks Kafka, when all reassignments are over, whether the rebalance has reached its goal, such as an empty broker.
 // Depending on the answer, it checks again later, ends the rebalance, or has a new plan made.
 func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
-	result := r.engineFor(r.session()).verify(ctx, r.executions.Of(r.holder().Name))
+	// execution has the plan that was executed. The engine that executed it, builtin or Cruise Control, derives the goal.
+	execution := r.executions.Of(r.lockHolder().Name)
+	result := r.engineFor(r.storedSession()).verify(ctx, execution)
 	if result.State == moves.Verifying {
 		result.Progress.Note = kafkarebalance.VerifyingMessage(result.Verdict)
 		return driver.VerifyInterval, r.reportProgress(ctx, result.Progress)
 	}
-	report, data := kafkarebalance.Outcome(r.Rebalance, result)
-	if err := r.endRebalance(ctx, report, data, result); err != nil || result.State != moves.Replanning {
+	report, progressData := kafkarebalance.Outcome(r.Rebalance, result)
+	if err := r.endRebalance(ctx, report, progressData, result); err != nil || result.State != moves.Replanning {
 		return 0, err
 	}
-	return max(result.Again, driver.Immediately), nil
+	return max(result.Again, driver.Immediately), nil // a delay of zero would not requeue at all
 }
 
 func (b builtinEngine) verify(ctx context.Context, e *driver.Execution) moves.Result {
-	return b.retained.run.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
+	return b.inMemory.tracker.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
 }
 
 // verify derives the goal from the spec of the KafkaRebalance, because the stored proposal may be missing. In mode full, the
@@ -47,5 +49,5 @@ func (c cruiseControlEngine) verify(ctx context.Context, e *driver.Execution) mo
 		}
 		return verdict
 	}
-	return c.retained.run.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
+	return c.inMemory.tracker.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
 }

@@ -1,4 +1,5 @@
-// Package records keeps the plans, the progress of moves and the health of clusters in ConfigMaps.
+// Package records stores the state of the rebalance controller in ConfigMaps: the proposals (plans of reassignments), the
+// progress of moves and the health of clusters. It has nothing to do with Kafka's records.
 package records
 
 import (
@@ -38,7 +39,7 @@ const (
 var ErrNameTaken = errors.New("is not Sluice's: rename or delete it")
 
 // Record identifies a ConfigMap in which a reconciler keeps its state, such as the progress of a rebalance, and the resource
-// that owns this ConfigMap. The proposals (plans of reassignments) that belong to a record are stored in further ConfigMaps,
+// that owns this ConfigMap. The proposals (plans of reassignments) that belong to this state are stored in further ConfigMaps,
 // <name>-plan-<number>. All these ConfigMaps are deleted with the owner.
 type Record struct {
 	driver.Key
@@ -47,22 +48,23 @@ type Record struct {
 	kafkaName string
 }
 
-// OfRebalance returns the record of a KafkaRebalance.
+// OfRebalance identifies the ConfigMap with the progress of a KafkaRebalance.
 func OfRebalance(r *apiv1.KafkaRebalance) Record {
 	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), kafkaName: kafkarebalance.KafkaOf(r)}
 }
 
-// OfScaling returns the record of the scale-ups, scale-downs and requested rebalances of a Kafka that Strimzi runs.
+// OfScaling identifies the ConfigMap with the state of the scale-ups, scale-downs and requested rebalances of a Kafka that
+// Strimzi runs.
 func OfScaling(kafka *apiv1.Kafka) Record {
 	return ofKafka(kafka, strimziscaling.ConfigMapName(kafka.Name))
 }
 
-// OfLeaders returns the record of the demotions and the leader balance of a Kafka.
+// OfLeaders identifies the ConfigMap with the state of the demotions and the leader balance of a Kafka.
 func OfLeaders(kafka *apiv1.Kafka) Record {
 	return ofKafka(kafka, leadership.ConfigMapName(kafka.Name))
 }
 
-// OfHealth returns the record of the health of a Kafka.
+// OfHealth identifies the ConfigMap with the health of a Kafka.
 func OfHealth(kafka *apiv1.Kafka) Record { return ofKafka(kafka, health.ConfigMapName(kafka.Name)) }
 
 func ofKafka(kafka *apiv1.Kafka, name string) Record {
@@ -75,8 +77,8 @@ func OwnerReference(kind string, owner metav1.Object) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}
 }
 
-// Store reads and writes the ConfigMaps of records and of their proposals. Anyone who may write to the namespace can delete
-// or change these ConfigMaps, so a proposal is only used if it has the expected hash.
+// Store reads and writes the ConfigMaps that hold state and proposals. Anyone who may write to the namespace can delete or
+// change these ConfigMaps, so a proposal is only used if it has the expected hash.
 type Store struct {
 	Live   client.Reader
 	Writer client.Client
@@ -86,7 +88,7 @@ func (r Record) partName(n int) driver.Key {
 	return driver.Key{Namespace: r.Namespace, Name: r.Name + "-plan-" + strconv.Itoa(n)}
 }
 
-// newConfigMap returns an empty ConfigMap that belongs to the record's owner. It deliberately lacks the managed-by label of a
+// newConfigMap returns an empty ConfigMap that belongs to the owner of r. It deliberately lacks the managed-by label of a
 // cluster's other resources, because the cluster controller would then keep it in its cache.
 func (r Record) newConfigMap(k driver.Key) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
@@ -99,9 +101,10 @@ func (r Record) owns(cm *corev1.ConfigMap) bool {
 	return owner != nil && owner.UID == r.owner.UID || r.hasLostOwner(cm)
 }
 
-// hasLostOwner reports whether a ConfigMap is one of this cluster's records or proposals that has lost its owner reference in
-// a restore from a backup. Sluice writes other ConfigMaps for the cluster, too, which their labels rule out: the ConfigMaps
-// of Kafka nodes have LabelManagedBy, and the ConfigMap for the admission webhook has LabelFacts.
+// hasLostOwner reports whether a ConfigMap is a state or proposal ConfigMap of this cluster that has lost its owner reference
+// in a restore from a backup. Sluice writes other ConfigMaps for the cluster, too, which their labels rule out: the ConfigMaps
+// of Kafka nodes have LabelManagedBy, and the ConfigMap that tells the admission webhook what the brokers store has
+// LabelFacts.
 func (r Record) hasLostOwner(cm *corev1.ConfigMap) bool {
 	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.kafkaName &&
 		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&
@@ -120,9 +123,10 @@ func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data 
 	return s.Writer.Patch(ctx, changed, client.MergeFromWithOptions(cm, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
-// SavePlan stores a proposal in one or more numbered ConfigMaps, and returns their numbers and the hash of the contents. The
-// numbers continue after those of the previous proposal, which has to stay intact as long as the status refers to it. For
-// example, if the previous proposal is in <name>-plan-0 and <name>-plan-1, the new proposal begins in <name>-plan-2.
+// SavePlan stores a proposal in one or more numbered ConfigMaps, and returns its location: their numbers and the hash of the
+// contents. The numbers continue after those of the previous proposal, which has to stay intact as long as the status refers
+// to it. For example, if the previous proposal is in <name>-plan-0 and <name>-plan-1, the new proposal begins in
+// <name>-plan-2.
 func (s Store) SavePlan(ctx context.Context, r Record, previous kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
 	data, err := proposal.Encode(p)
 	if err != nil {
@@ -156,7 +160,7 @@ func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error
 	return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 }
 
-// delete deletes a ConfigMap of the record, and reports whether it existed. An error may be ErrNameTaken.
+// delete deletes a ConfigMap that belongs to the owner of r, and reports whether it existed. An error may be ErrNameTaken.
 func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, k)
 	if cm == nil || err != nil {
@@ -168,7 +172,7 @@ func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error)
 	return true, client.IgnoreNotFound(s.Writer.Delete(ctx, cm, client.Preconditions{UID: &cm.UID}))
 }
 
-// Read returns the data of the record's ConfigMap. An error may be ErrNameTaken.
+// Read returns the data of the ConfigMap r. An error may be ErrNameTaken.
 func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exists bool, err error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
 	if cm == nil {
@@ -180,7 +184,7 @@ func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exis
 	return cm.Data, true, nil
 }
 
-// Delete deletes the record's ConfigMap, if it exists.
+// Delete deletes the ConfigMap r, if it exists.
 func (s Store) Delete(ctx context.Context, r Record) error {
 	_, err := s.delete(ctx, r, r.Key)
 	return err
@@ -207,6 +211,8 @@ func (s Store) LoadPlan(ctx context.Context, r Record, location kafkarebalance.P
 	}
 	p, err := proposal.Decode(data)
 	if err != nil {
+		// The text of ErrPlanUnreadable ends with the first remedy, which is to run the version of Sluice that wrote the
+		// proposal.
 		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(location.First), err, moves.ErrPlanUnreadable)
 	}
 	// The hash does not rule out tampering: for clusters that Strimzi runs, it is itself stored in a ConfigMap that users can
@@ -229,8 +235,8 @@ func (s Store) PrunePlans(ctx context.Context, r Record, current kafkarebalance.
 	return nil
 }
 
-// Write writes the record's ConfigMap; change gets its current data. If the ConfigMap
-// belongs to somebody else, it is not changed and the error is ErrNameTaken.
+// Write writes the ConfigMap r; change gets its current data. If the ConfigMap belongs to somebody else, it is not changed and
+// the error is ErrNameTaken.
 func (s Store) Write(ctx context.Context, r Record, change func(before map[string]string) map[string]string) error {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
 	if err != nil {

@@ -31,6 +31,8 @@ type Wait struct{ since, checkedAt time.Time }
 //   - A scale-up gets ErrSampling for up to WaitLimit. Then it gets nil, like a scale-down.
 //   - All other modes get ErrSampling for up to WaitLimit, and then ErrUnmeasured.
 func (m *Measurements) ForPlan(c driver.Cluster, mode placement.Mode, wait *Wait) (*traffic.Measurement, error) {
+	// Copying replicas is costly, so such plans use the average of the last hours. Changing leaders is cheap, so those plans
+	// follow the traffic of the last minutes.
 	read := m.Mean
 	if mode == placement.Leaders {
 		read = m.Latest

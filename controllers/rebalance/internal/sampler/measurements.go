@@ -13,8 +13,8 @@ import (
 // StaleAfter is how long a traffic measurement may still be used after the end of the period that it covers.
 const StaleAfter = 3 * time.Minute
 
-// Measurements holds the measured traffic of each cluster in memory. The sampler writes it, and the other reconcilers read
-// it, so they never wait for Kafka to learn the traffic.
+// Measurements holds the measured traffic of each cluster in memory. The sampler writes the measurements. The other
+// reconcilers only read them, and so need no slow calls to Kafka of their own.
 type Measurements struct {
 	clock clock.Clock
 

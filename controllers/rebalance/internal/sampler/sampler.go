@@ -123,8 +123,8 @@ func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling
 	if err := r.connect(ctx, kafka, s); err != nil {
 		return err
 	}
-	// driver.Kafka is a released interface, so the methods of traffic.Kafka cannot be added to it without breaking its
-	// implementations.
+	// Programs that embed the controller implement driver.Kafka under its public name, rebalance.Kafka. Adding the methods of
+	// traffic.Kafka to that interface would break these programs, hence the type assertion.
 	trafficClient, ok := s.client.(traffic.Kafka)
 	if !ok {
 		return errors.New("the client of this program cannot read offsets and groups")

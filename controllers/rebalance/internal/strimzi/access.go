@@ -33,13 +33,13 @@ type accessResult struct {
 // isAccessCheckDue reports whether to check the access although no broker has to be emptied or filled. Users should
 // learn what is missing before they scale the cluster.
 func (s *reconciliation) isAccessCheckDue() bool {
-	access := s.retained.lastAccess
+	access := s.inMemory.lastAccess
 	return access.err != nil || access.settings != driver.ConnectionSettingsOf(s.kafka) ||
 		s.env.Clock.Since(access.checkedAt) >= accessCheckInterval || s.Request.State == apiv1.RebalancePendingProposal
 }
 
 func (s *reconciliation) recordAccess(err error) {
-	access := &s.retained.lastAccess
+	access := &s.inMemory.lastAccess
 	now := s.env.Clock.Now()
 	if access.err == nil {
 		access.failingSince = now
@@ -48,7 +48,7 @@ func (s *reconciliation) recordAccess(err error) {
 	access.checkedAt = now
 	access.settings = driver.ConnectionSettingsOf(s.kafka)
 	if err == nil {
-		s.retained.reportedEvents.End(driver.ReasonCannotConnect)
+		s.inMemory.reportedEvents.End(driver.ReasonCannotConnect)
 	}
 }
 
@@ -69,7 +69,7 @@ func checkAuthorization(ctx context.Context, cluster driver.Kafka, registration 
 
 // describeAccessFailure says why the last attempt has failed, and what to do.
 func (s *reconciliation) describeAccessFailure() string {
-	err := s.retained.lastAccess.err
+	err := s.inMemory.lastAccess.err
 	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.Cause(err), s.describeAccessRemedy(err))
 }
 
@@ -104,13 +104,13 @@ func (s *reconciliation) describeAccessRemedy(err error) string {
 // reportNoAccess records a Warning that Sluice cannot access the cluster, and returns when to try again. The Warning is
 // repeated only when the connection settings or the advice change, because the text of the error can vary with each attempt.
 func (s *reconciliation) reportNoAccess() time.Duration {
-	access := s.retained.lastAccess
+	access := s.inMemory.lastAccess
 	needsUserAction := errors.Is(access.err, kafka.ErrAuthorization) || errors.Is(access.err, kafka.ErrAuthentication) ||
 		errors.Is(access.err, kafka.ErrTLS) || errors.As(access.err, &driver.SettingsError{})
 	if !needsUserAction && s.env.Clock.Since(access.failingSince) < accessGracePeriod {
 		return driver.BusyRetry
 	}
-	if s.retained.reportedEvents.IsNew(driver.ReasonCannotConnect, fmt.Sprint(access.settings, s.describeAccessRemedy(access.err))) {
+	if s.inMemory.reportedEvents.IsNew(driver.ReasonCannotConnect, fmt.Sprint(access.settings, s.describeAccessRemedy(access.err))) {
 		s.event(driver.ReasonCannotConnect, s.describeAccessFailure())
 	}
 	return pollInterval

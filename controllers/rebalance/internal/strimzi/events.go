@@ -18,7 +18,7 @@ func (s *reconciliation) event(reason driver.EventReason, text string) {
 // eventOnce records an Event unless the last one with this reason had the same text. An empty text records nothing and marks
 // the problem as over, so that it is reported again if it returns.
 func (s *reconciliation) eventOnce(reason driver.EventReason, text string) {
-	if s.retained.reportedEvents.IsNew(reason, text) {
+	if s.inMemory.reportedEvents.IsNew(reason, text) {
 		s.event(reason, text)
 	}
 }
@@ -32,17 +32,17 @@ func overridesRebalanceAnnotation(b moves.Blocker) bool {
 // reportBlocker records one Warning if Sluice moves no replicas for a reason that the user has probably not intended, such as
 // an invalid annotation.
 func (s *reconciliation) reportBlocker() {
-	var ignoredMessage, invalidMessage string
+	var whyIgnored, whyInvalid string
 	switch message := s.Blocker.Explain("no replica is moved"); {
 	case !s.isEnabled() && s.annotations.Request != "":
-		ignoredMessage = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
+		whyIgnored = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
 	case overridesRebalanceAnnotation(s.Blocker):
-		ignoredMessage = message
+		whyIgnored = message
 	case s.Blocker.Cause == moves.InvalidAnnotation:
-		invalidMessage = message
+		whyInvalid = message
 	}
-	s.eventOnce(driver.ReasonRebalanceIgnored, ignoredMessage)
-	s.eventOnce(driver.ReasonInvalidResource, invalidMessage)
+	s.eventOnce(driver.ReasonRebalanceIgnored, whyIgnored)
+	s.eventOnce(driver.ReasonInvalidResource, whyInvalid)
 }
 
 func (s *reconciliation) reportUnusableRecord(err error) {
@@ -51,5 +51,5 @@ func (s *reconciliation) reportUnusableRecord(err error) {
 		return
 	}
 	s.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
-		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.record().Key, err))
+		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.stateConfigMap().Key, err))
 }

@@ -26,9 +26,11 @@ import (
 type reconciliation struct {
 	*Reconciler
 	strimziscaling.Input
-	kafka    *apiv1.Kafka
-	policy   moves.Policy
-	retained *retainedState
+	kafka  *apiv1.Kafka
+	policy moves.Policy
+	// inMemory is kept between reconciliations, but is lost in a restart. Input.Stored is the state that survives a
+	// restart, in a ConfigMap.
+	inMemory *inMemoryState
 	// annotations are the parsed annotations of the Kafka, and annotationProblems say which of them are invalid.
 	annotations        kafkaannotations.Values
 	annotationProblems []kafkaannotations.Problem
@@ -40,8 +42,8 @@ type reconciliation struct {
 
 func (s *reconciliation) key() driver.Key { return client.ObjectKeyFromObject(s.kafka) }
 
-// holder returns the identity under which an operation of the kind m locks the cluster.
-func (s *reconciliation) holder(m moves.Mover) moves.Holder {
+// lockHolder returns the identity under which an operation of the kind m locks the cluster.
+func (s *reconciliation) lockHolder(m moves.Mover) moves.Holder {
 	return moves.Holder{Mover: m, Name: strimziscaling.HolderName(s.key())}
 }
 
@@ -81,20 +83,21 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 		return nil, err
 	}
 	s.Blocker = s.policy.Blocker(moves.Scaling)
+	// Compare the node pools with the stored list of known brokers, to find the brokers that are being added or removed.
 	s.Pools = s.policy.StrimziScaling(s.Stored.Known)
 	if s.isEnabled() {
 		s.Request = s.Stored.Request.Update(s.annotations.Request, s.Pools)
 	}
-	s.retained = r.retainedStates.Of(kafka)
-	if s.retained.scalingRun == nil {
-		s.retained.scalingRun = moves.NewRun(moves.Scaling, r.env.Clock)
-		s.retained.requestRun = moves.NewRun(moves.Request, r.env.Clock)
+	s.inMemory = r.inMemoryStates.Of(kafka)
+	if s.inMemory.scalingTracker == nil {
+		s.inMemory.scalingTracker = moves.NewRun(moves.Scaling, r.env.Clock)
+		s.inMemory.requestTracker = moves.NewRun(moves.Request, r.env.Clock)
 	}
 	return s, nil
 }
 
 func (s *reconciliation) readRecord(ctx context.Context) error {
-	data, exists, err := s.store.Read(ctx, s.record())
+	data, exists, err := s.store.Read(ctx, s.stateConfigMap())
 	if errors.Is(err, records.ErrNameTaken) {
 		s.recordErr = err
 		return nil
@@ -107,10 +110,10 @@ func (s *reconciliation) readRecord(ctx context.Context) error {
 	return s.readOfferedRebalance(ctx)
 }
 
-// readOfferedRebalance handles the full rebalance that the package leaders offers when the traffic of a Kafka with
-// sluice.dev/keep-balanced is uneven. Unless the user has requested a rebalance with an annotation, the offer is treated as
-// if it were such a request. The offer is stored in the leaders ConfigMap, because Sluice does not write to a Kafka that
-// Strimzi runs.
+// readOfferedRebalance handles the full rebalance that the leader balancing reconciler offers to the user when the traffic of
+// a Kafka with sluice.dev/keep-balanced is uneven. Unless the user has requested a rebalance with an annotation, the offer is
+// treated as if it were such a request. The offer is stored in the leaders ConfigMap, because Sluice does not write to a Kafka
+// that Strimzi runs.
 func (s *reconciliation) readOfferedRebalance(ctx context.Context) error {
 	if !s.isEnabled() || s.annotations.Request != "" || !s.kafka.KeepsBalanced() && s.Stored.Request.Text == "" {
 		return nil
@@ -119,7 +122,7 @@ func (s *reconciliation) readOfferedRebalance(ctx context.Context) error {
 	if err != nil && !errors.Is(err, records.ErrNameTaken) {
 		return err
 	}
-	leaders, _ := leadership.ParseRecord(data) // the package leaders reports a parse error
+	leaders, _ := leadership.ParseRecord(data) // the leader balancing reconciler reports a parse error
 	s.annotations.Request = leaders.Request()
 	s.annotations.Operation = placement.Operation{Mode: placement.Full}
 	return nil
@@ -128,7 +131,7 @@ func (s *reconciliation) readOfferedRebalance(ctx context.Context) error {
 // fillInputFromKafka asks Kafka about the brokers, and fills in the fields of the Input that strimziscaling.Decide needs in the
 // current state.
 func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
-	retained := s.retained
+	inMemory := s.inMemory
 	switch {
 	case s.IsScaling():
 		// A scale-up only starts once the leaving brokers are empty, so they count as drained while it runs. The exception is
@@ -136,19 +139,19 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 		// that the plan uses.
 		running := s.Stored.Operation
 		s.Pools.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Both(s.Pools.Leaving, running.Among)) == 0
-		s.Next = retained.cachedStep
-		if !reflect.DeepEqual(retained.cachedStepPools, s.Pools) || s.env.Clock.Since(retained.cachedStepAt) >= pollInterval {
+		s.Next = inMemory.cachedStep
+		if !reflect.DeepEqual(inMemory.cachedStepPools, s.Pools) || s.env.Clock.Since(inMemory.cachedStepAt) >= pollInterval {
 			s.Next = s.nextStep(ctx)
 		}
 	case s.IsFree():
 		removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.Pools.Leaving}
 		s.Pools.Drained = len(removal.Brokers) > 0 && s.env.Checker(s.policy)(ctx, goalOf(removal)).Answer == goal.Met
 		s.Next = s.nextStep(ctx)
-		if retained.lastAccess.err != nil {
+		if inMemory.lastAccess.err != nil {
 			s.CannotConnect = s.describeAccessFailure()
 		}
-		if retained.scalingRun.RetryIn() > 0 && retained.failedOperation == s.Next.String() {
-			s.RecentFailure = retained.failureMessage
+		if inMemory.scalingTracker.RetryIn() > 0 && inMemory.failedOperation == s.Next.String() {
+			s.RecentFailure = inMemory.failureMessage
 		}
 	}
 }
@@ -156,23 +159,23 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 // nextStep returns which brokers to empty, which new brokers to fill with replicas, or what to wait for. It calls Kafka only
 // if there are such brokers, if no list of known brokers is stored yet, or if it is time to check that Sluice has access.
 func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
-	retained := s.retained
-	retained.cachedStepPools = s.Pools
-	retained.cachedStepAt = s.env.Clock.Now()
+	inMemory := s.inMemory
+	inMemory.cachedStepPools = s.Pools
+	inMemory.cachedStepAt = s.env.Clock.Now()
 	var cluster observed.Cluster
 	if !s.Pools.Done() || s.Stored.Known == nil || s.isAccessCheckDue() {
 		cluster = s.observeCluster(ctx)
 	}
 	if registration, isKnown := cluster.Registration.Get(); isKnown && s.Stored.Known == nil && !s.Pools.IsOff(apiv1.ModeAddBrokers) {
-		// Sluice sees this cluster for the first time. One kubectl apply may have both added sluice.dev/rebalance and scaled
-		// a pool up, so the brokers that have not registered with Kafka yet count as new (gained).
+		// Sluice sees this cluster for the first time. One kubectl apply may have both added sluice.dev/rebalance and scaled a
+		// pool up, so the brokers that have not registered with Kafka yet count as new.
 		s.Pools.Gained = slices.DeleteFunc(slices.Clone(s.Pools.Staying), func(id int32) bool {
 			_, isRegistered := registration.Broker(id)
 			return isRegistered
 		})
 	}
-	retained.cachedStep, retained.brokerWaits = s.Pools.Next(cluster, retained.brokerWaits)
-	return retained.cachedStep
+	inMemory.cachedStep, inMemory.brokerWaits = s.Pools.Next(cluster, inMemory.brokerWaits)
+	return inMemory.cachedStep
 }
 
 // observeCluster reads from Kafka what nextStep depends on: which brokers are registered, and whether the new brokers accept

@@ -17,20 +17,20 @@ import (
 )
 
 // This file plans and executes reassignments in a cluster that Strimzi runs. It serves two kinds of operation, which the
-// parameter mover tells apart: a scaling (emptying or filling brokers) and a rebalance that the user has requested.
+// parameter kind tells apart: a scaling (emptying or filling brokers) and a rebalance that the user has requested.
 
 // makePlan plans the reassignments for op.
-func (s *reconciliation) makePlan(ctx context.Context, mover moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
+func (s *reconciliation) makePlan(ctx context.Context, kind moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
 	request := driver.PlanRequest{
-		Policy: s.policy, Holder: s.holder(mover), Mode: op.Mode,
+		Policy: s.policy, Holder: s.lockHolder(kind), Mode: op.Mode,
 		Operation: func(*proposal.Snapshot) (placement.Operation, error) { return op, nil },
 	}
 	if s.kafka.MeasuresTraffic() && kafkarebalance.BalancesTraffic(op.Mode) {
-		if request.Traffic, err = s.measurements.ForPlan(s.cluster(), op.Mode, &s.retained.trafficWait); err != nil {
+		if request.Traffic, err = s.measurements.ForPlan(s.cluster(), op.Mode, &s.inMemory.trafficWait); err != nil {
 			return nil, err
 		}
 	}
-	return s.executions.Plan(ctx, s.runOf(mover), request)
+	return s.executions.Plan(ctx, s.trackerOf(kind), request)
 }
 
 // isTemporary reports whether an error of makePlan only means that planning has to be tried again later.
@@ -38,23 +38,23 @@ func isTemporary(err error) bool {
 	return errors.Is(err, moves.ErrBusy) || errors.Is(err, moves.ErrUnanswered) || errors.Is(err, sampler.ErrSampling)
 }
 
-// runOf returns the moves.Run that tracks the plans and attempts of an operation.
-func (s *reconciliation) runOf(mover moves.Mover) *moves.Run {
-	if mover == moves.Request {
-		return s.retained.requestRun
+// trackerOf returns the moves.Run that tracks the plans and attempts of an operation.
+func (s *reconciliation) trackerOf(kind moves.Mover) *moves.Run {
+	if kind == moves.Request {
+		return s.inMemory.requestTracker
 	}
-	return s.retained.scalingRun
+	return s.inMemory.scalingTracker
 }
 
 // advanceExecutor has the executor advance the stored plan once, or wind it down if stop is set.
-func (s *reconciliation) advanceExecutor(ctx context.Context, mover moves.Mover, stop bool) moves.Result {
-	job := driver.Job{Cluster: s.cluster(), Holder: s.holder(mover), Load: func(ctx context.Context) (*proposal.Proposal, error) {
-		return s.store.LoadPlan(ctx, s.record(), s.Stored.Plan)
+func (s *reconciliation) advanceExecutor(ctx context.Context, kind moves.Mover, stop bool) moves.Result {
+	job := driver.Job{Cluster: s.cluster(), Holder: s.lockHolder(kind), Load: func(ctx context.Context) (*proposal.Proposal, error) {
+		return s.store.LoadPlan(ctx, s.stateConfigMap(), s.Stored.Plan)
 	}}
-	result := s.runOf(mover).Move(ctx, s.executions.Builtin(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
+	result := s.trackerOf(kind).Move(ctx, s.executions.Builtin(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
 	if result.Err == nil {
 		s.recordAccess(nil)
-		s.retained.reportedEvents.End(driver.ReasonRecordUnreadable)
+		s.inMemory.reportedEvents.End(driver.ReasonRecordUnreadable)
 		s.env.Metrics.Progress(s.kafka.Namespace, metricsName(s.key()), result.Progress)
 	}
 	return result
@@ -63,9 +63,9 @@ func (s *reconciliation) advanceExecutor(ctx context.Context, mover moves.Mover,
 // continuePlan calls advanceExecutor, and handles the results that a scaling and a requested rebalance treat alike. It stops
 // the plan if stopReason is not empty. The states Moved, Failed, Stopped and Abandoned are left to onPlanEnd.
 func (s *reconciliation) continuePlan(
-	ctx context.Context, mover moves.Mover, stopReason string, onPlanEnd func(moves.Result) (time.Duration, error),
+	ctx context.Context, kind moves.Mover, stopReason string, onPlanEnd func(moves.Result) (time.Duration, error),
 ) (time.Duration, error) {
-	switch result := s.advanceExecutor(ctx, mover, stopReason != ""); {
+	switch result := s.advanceExecutor(ctx, kind, stopReason != ""); {
 	case errors.Is(result.Err, moves.ErrPlanUnreadable):
 		// Keep the stored state, even when stopping, because writing another state would delete the plan.
 		s.eventOnce(driver.ReasonRecordUnreadable, result.Err.Error())
@@ -87,7 +87,7 @@ func (s *reconciliation) continuePlan(
 }
 
 func (s *reconciliation) reportProgress(ctx context.Context, p executor.Progress, stopReason string) error {
-	if s.env.Clock.Since(s.retained.recordWrittenAt) < driver.ProgressInterval {
+	if s.env.Clock.Since(s.inMemory.recordWrittenAt) < driver.ProgressInterval {
 		return nil
 	}
 	report, data := kafkarebalance.Moving(p)
@@ -103,7 +103,7 @@ func (s *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 	}
 	message := s.explainError(err)
 	s.observeCluster(ctx)
-	if s.retained.lastAccess.err != nil {
+	if s.inMemory.lastAccess.err != nil {
 		s.reportNoAccess()
 		message = s.describeAccessFailure()
 	}
@@ -121,8 +121,8 @@ func (s *reconciliation) endPlan(subject string, result moves.Result) {
 
 func (s *reconciliation) endExecution() {
 	s.unlock(s.key())
-	s.retained.scalingRun.EndPlan()
-	s.retained.requestRun.EndPlan()
+	s.inMemory.scalingTracker.EndPlan()
+	s.inMemory.requestTracker.EndPlan()
 }
 
 // describeProgress says how far a plan has come, or why it has failed.

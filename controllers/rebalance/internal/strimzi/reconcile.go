@@ -33,14 +33,15 @@ type Reconciler struct {
 	measurements   *sampler.Measurements
 	store          records.Store
 	executions     *driver.Executions
-	retainedStates perobject.Store[retainedState]
+	inMemoryStates perobject.Store[inMemoryState]
 }
 
-// retainedState is the in-memory state of a Kafka between reconciliations. After a restart of the operator it is empty: waits
+// inMemoryState is what is remembered of a Kafka between reconciliations. After a restart of the operator it is empty: waits
 // then begin again, failed operations are retried at once, and some Events are repeated.
-type retainedState struct {
-	// scalingRun and requestRun each track one operation from planning to its verified end, and count its attempts.
-	scalingRun, requestRun *moves.Run
+type inMemoryState struct {
+	// scalingTracker and requestTracker each track one operation from its first plan to the check of its result, and count its
+	// attempts.
+	scalingTracker, requestTracker *moves.Run
 	// failedOperation is the last scaling that has failed, and failureMessage says why.
 	failedOperation, failureMessage string
 	// obstacles say why the last plan of a scaling does not reach its whole goal.
@@ -54,8 +55,11 @@ type retainedState struct {
 	// brokerWaits remembers since when nextStep has been waiting for brokers.
 	brokerWaits autorebalance.Waiting
 
-	lastAccess      accessResult
-	trafficWait     sampler.Wait
+	// lastAccess is the result of the last attempt to connect to the Kafka cluster.
+	lastAccess accessResult
+	// trafficWait records since when planning has been waiting for a measurement of the brokers' traffic.
+	trafficWait sampler.Wait
+	// recordWrittenAt is when the state ConfigMap was last written.
 	recordWrittenAt time.Time
 	// reportedEvents has the message of the last Event, by reason.
 	reportedEvents events.Once[driver.EventReason]
@@ -77,7 +81,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	}
 	if s == nil {
 		r.unlock(k)
-		r.retainedStates.Forget(k)
+		r.inMemoryStates.Forget(k)
 		return ctrl.Result{}, nil
 	}
 	if err := s.recordErr; err != nil {
@@ -108,15 +112,16 @@ func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
 // of problems that have ended, so that a problem is reported again if it returns.
 func (s *reconciliation) resetOutdatedRetriesAndEvents() {
 	if !s.Pools.AwaitsUser() {
-		s.retained.reportedEvents.End(driver.ReasonScaleDownHeld)
+		s.inMemory.reportedEvents.End(driver.ReasonScaleDownHeld)
 	}
+	// A requested rebalance starts over if brokers are being added or removed, or if the user has changed the request.
 	if !s.Pools.Settled() || s.Request.Text != s.Stored.Request.Text {
-		s.retained.requestRun.Restart()
+		s.inMemory.requestTracker.Restart()
 	}
 	if s.IsFree() && s.CannotConnect == "" && s.Next.Mode == "" {
-		s.retained.scalingRun.Restart()
+		s.inMemory.scalingTracker.Restart()
 		if s.Request.State != apiv1.RebalancePendingProposal {
-			s.retained.reportedEvents.End(driver.ReasonRebalanceFailed)
+			s.inMemory.reportedEvents.End(driver.ReasonRebalanceFailed)
 		}
 	}
 }
@@ -130,16 +135,16 @@ func (s *reconciliation) applyDecision(ctx context.Context, d strimziscaling.Dec
 	case strimziscaling.PlanScaling:
 		return s.planScaling(ctx, s.Next.Operation)
 	case strimziscaling.MoveScaling:
-		return s.moveScaling(ctx, d.Stop)
+		return s.executeScaling(ctx, d.Stop)
 	case strimziscaling.VerifyScaling:
 		return s.verifyScaling(ctx, s.Stored.Operation)
 	case strimziscaling.ProposeRequest:
-		return s.proposeRequest(ctx)
+		return s.planRequest(ctx)
 	case strimziscaling.StartRequest:
 		s.Request = s.Request.Started()
 		return driver.Immediately, s.writeRequest(ctx, driver.ReasonRebalanceStarted)
 	case strimziscaling.MoveRequest:
-		return s.moveRequest(ctx, d.Stop)
+		return s.executeRequest(ctx, d.Stop)
 	case strimziscaling.StopUnrecorded:
 		return s.stopUnrecordedPlan(ctx)
 	case strimziscaling.StayBlocked:
@@ -154,10 +159,10 @@ func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decisi
 	switch {
 	case d.State == strimziscaling.CannotConnect:
 		requeueAfter = s.reportNoAccess()
-	case s.Next.Waits != "" && !s.Next.Overdue:
+	case s.Next.Waits != "" && !s.Next.Overdue: // the scaling waits for brokers, and that wait has not timed out
 		requeueAfter = driver.BusyRetry
 	case s.RecentFailure != "":
-		requeueAfter = min(requeueAfter, max(s.retained.scalingRun.RetryIn(), driver.Immediately))
+		requeueAfter = min(requeueAfter, max(s.inMemory.scalingTracker.RetryIn(), driver.Immediately))
 	}
 	if d.NeedsUser {
 		return requeueAfter, s.writeFailure(ctx, d.Message)

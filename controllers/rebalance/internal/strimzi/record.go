@@ -16,19 +16,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// record identifies the ConfigMap in which this reconciler keeps the state of a Kafka between reconciliations and restarts.
-func (s *reconciliation) record() records.Record { return records.OfScaling(s.kafka) }
+// stateConfigMap identifies the ConfigMap in which this reconciler keeps the state of a Kafka between reconciliations and
+// restarts.
+func (s *reconciliation) stateConfigMap() records.Record { return records.OfScaling(s.kafka) }
 
 func (s *reconciliation) writeRecord(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
 	if next.State != s.Stored.State {
 		next.Since = s.env.Clock.Now()
 	}
-	err := s.store.Write(ctx, s.record(), func(before map[string]string) map[string]string { return next.Data(before, progress) })
-	s.retained.recordWrittenAt = s.env.Clock.Now()
+	err := s.store.Write(ctx, s.stateConfigMap(), func(before map[string]string) map[string]string { return next.Data(before, progress) })
+	s.inMemory.recordWrittenAt = s.env.Clock.Now()
 	return err
 }
 
-// writeMessage changes only the message: until a plan has ended, the record has to describe what is in flight.
+// writeMessage updates the message and the progress in the state ConfigMap. It keeps the stored state and plan, because they
+// are needed to continue or stop the reassignments in flight.
 func (s *reconciliation) writeMessage(ctx context.Context, message string, progress map[string]string) error {
 	next := s.Stored
 	next.Message = message
@@ -44,6 +46,7 @@ func (s *reconciliation) writeNonMovingState(ctx context.Context, state, message
 func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, state, reason, message string) error {
 	next := strimziscaling.Record{State: state, Reason: reason, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
 	if !s.Request.HasPlan() {
+		// Point past the stored plan, to the ConfigMaps that the next plan will use. prunePlans deletes all earlier ones.
 		next.Plan = next.Plan.Next()
 	}
 	if err := s.writeRecord(ctx, next, nil); err != nil {
@@ -90,7 +93,7 @@ func (s *reconciliation) knownBrokers() []int32 {
 
 // prunePlans deletes the plans before the current one. If that fails, the next call of writeNonMovingState tries again.
 func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.Plan) {
-	if err := s.store.PrunePlans(ctx, s.record(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
+	if err := s.store.PrunePlans(ctx, s.stateConfigMap(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }

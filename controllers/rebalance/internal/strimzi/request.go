@@ -27,8 +27,8 @@ func (s *reconciliation) writeRequest(ctx context.Context, eventReason driver.Ev
 	return nil
 }
 
-// proposeRequest plans the requested rebalance, and publishes the proposal for the user to approve.
-func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, error) {
+// planRequest plans the requested rebalance, and publishes the proposal for the user to approve.
+func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error) {
 	for _, problem := range s.annotationProblems {
 		if problem.Annotation == apiv1.AnnotationRebalanceRequest {
 			s.Request.State = apiv1.RebalanceNotReady
@@ -51,7 +51,7 @@ func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, err
 	}
 	var result moves.Result
 	if len(p.Steps) == 0 {
-		result = s.retained.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
+		result = s.inMemory.requestTracker.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
 	}
 	if result.State == moves.Verifying {
 		return driver.VerifyInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting,
@@ -63,11 +63,11 @@ func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, err
 // publishProposal stores a proposal, and only then writes the state ConfigMap that refers to it and tells the user how to
 // approve it.
 func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
-	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.retained.requestRun.IsReplanning()); err != nil {
+	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.inMemory.requestTracker.IsReplanning()); err != nil {
 		return err
 	}
 	if s.Request.HasPlan() {
-		if s.Stored.Plan, err = s.store.SavePlan(ctx, s.record(), s.Stored.Plan, p); err != nil {
+		if s.Stored.Plan, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.Plan, p); err != nil {
 			return err
 		}
 		s.Request.ID = s.Stored.Plan.ID()
@@ -78,9 +78,9 @@ func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Propos
 	return s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State))
 }
 
-// moveRequest continues to execute the approved proposal, or stops it if stopReason is not empty. A request that was stopped
+// executeRequest continues to execute the approved proposal, or stops it if stopReason is not empty. A request that was stopped
 // by a pause keeps its proposal, and resumes with it.
-func (s *reconciliation) moveRequest(ctx context.Context, stopReason string) (time.Duration, error) {
+func (s *reconciliation) executeRequest(ctx context.Context, stopReason string) (time.Duration, error) {
 	subject := s.Stored.Request.String()
 	return s.continuePlan(ctx, moves.Request, stopReason, func(result moves.Result) (time.Duration, error) {
 		if stopReason != "" {
@@ -88,8 +88,8 @@ func (s *reconciliation) moveRequest(ctx context.Context, stopReason string) (ti
 			return s.writeStopped(ctx, subject, stopReason+"; "+describeProgress(result))
 		}
 		if result.State == moves.Moved {
-			plan := s.executions.Of(s.holder(moves.Request).Name).Plan
-			result = s.retained.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
+			plan := s.executions.Of(s.lockHolder(moves.Request).Name).Plan
+			result = s.inMemory.requestTracker.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
 		}
 		if result.State == moves.Verifying {
 			return driver.VerifyInterval, s.writeMessage(ctx, kafkarebalance.VerifyingMessage(result.Verdict), nil)

@@ -32,20 +32,21 @@ func goalOf(op autorebalance.Operation) goal.Goal {
 func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	p, err := s.makePlan(ctx, moves.Scaling, goalOf(op).Operation)
 	if err == nil {
-		s.retained.obstacles = kafkarebalance.Obstacles(p)
+		s.inMemory.obstacles = kafkarebalance.Obstacles(p)
 	}
 	switch {
 	case isTemporary(err):
 		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.failScaling(ctx, op, s.explainError(err))
+	// The plan is empty because a new broker cannot take replicas, for example because it is down. That is no success.
 	case len(p.Steps) == 0 && strimziscaling.FillsClosedBroker(p):
-		return s.failScaling(ctx, op, strings.Join(s.retained.obstacles, "; "))
+		return s.failScaling(ctx, op, strings.Join(s.inMemory.obstacles, "; "))
 	case len(p.Steps) == 0:
 		return s.verifyScaling(ctx, op)
 	}
 	next := strimziscaling.Record{State: strimziscaling.StateOf(op.Mode), Operation: op, Known: s.knownBrokers(), Request: s.Request}
-	if next.Plan, err = s.store.SavePlan(ctx, s.record(), s.Stored.Plan, p); err != nil {
+	if next.Plan, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.Plan, p); err != nil {
 		return 0, err
 	}
 	next.Message = kafkarebalance.Announcement(p, s.kafka.MeasuresTraffic())
@@ -57,8 +58,8 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 	return driver.Immediately, nil
 }
 
-// moveScaling continues the stored operation, or stops it if stopReason is not empty.
-func (s *reconciliation) moveScaling(ctx context.Context, stopReason string) (time.Duration, error) {
+// executeScaling continues the stored operation, or stops it if stopReason is not empty.
+func (s *reconciliation) executeScaling(ctx context.Context, stopReason string) (time.Duration, error) {
 	op := s.Stored.Operation
 	return s.continuePlan(ctx, moves.Scaling, stopReason, func(result moves.Result) (time.Duration, error) {
 		defer s.endPlan(op.String(), result)
@@ -86,23 +87,23 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 	}
 	next := s.Stored
 	next.Message = next.Operation.String() + ": checking the result"
-	next.Plan = next.Plan.Next()
+	next.Plan = next.Plan.Next() // points past the stored plan, to ConfigMaps that do not exist yet
 	return s.writeRecord(ctx, next, nil)
 }
 
 // verifyScaling reports the result of an operation that has nothing left to move.
 func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	if s.Pools.Cancels(op) {
-		s.retained.scalingRun.Restart()
+		s.inMemory.scalingTracker.Restart()
 		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.Pools))
 	}
-	switch result := s.retained.scalingRun.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
+	switch result := s.inMemory.scalingTracker.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
 	case result.State == moves.Verifying:
 		return result.Again, s.writeVerifying(ctx)
 	case result.State == moves.Succeeded:
 		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
 	case result.State == moves.Incomplete:
-		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.retained.obstacles...), "; "))
+		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.inMemory.obstacles...), "; "))
 	case result.NothingMoved:
 		return s.failScaling(ctx, op, describeProgress(result))
 	default:
@@ -137,17 +138,17 @@ func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.O
 // If the cluster is temporarily not ready for the operation, as when Strimzi restarts or cordons a new broker, failScaling
 // reports a wait instead of a failure.
 func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
-	if step := s.nextStep(ctx); step.Mode == op.Mode && step.Waits != "" && !step.Overdue {
+	if nextOp := s.nextStep(ctx); nextOp.Mode == op.Mode && nextOp.Waits != "" && !nextOp.Overdue {
 		if s.Stored.Operation.Mode != "" {
-			return s.writeStopped(ctx, op.String(), step.Waits)
+			return s.writeStopped(ctx, op.String(), nextOp.Waits)
 		}
-		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, step.String()+": "+step.Waits)
+		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, nextOp.String()+": "+nextOp.Waits)
 	}
-	retained := s.retained
-	if retained.failedOperation != op.String() {
-		retained.failedOperation = op.String()
-		retained.scalingRun.Restart()
+	inMemory := s.inMemory
+	if inMemory.failedOperation != op.String() {
+		inMemory.failedOperation = op.String()
+		inMemory.scalingTracker.Restart()
 	}
-	retained.failureMessage = op.String() + ": " + why
-	return min(retained.scalingRun.Postpone(), pollInterval), s.writeFailure(ctx, retained.failureMessage)
+	inMemory.failureMessage = op.String() + ": " + why
+	return min(inMemory.scalingTracker.Postpone(), pollInterval), s.writeFailure(ctx, inMemory.failureMessage)
 }

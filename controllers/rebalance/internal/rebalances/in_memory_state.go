@@ -11,16 +11,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// retainedState is the in-memory state of a KafkaRebalance between reconciliations. After a restart of the operator it is empty:
-// some Events are then repeated, and timeouts and retry limits count from zero again.
-type retainedState struct {
-	// run tracks the rebalance from planning to its verified end, and counts its plans and failures.
-	run *moves.Run
+// inMemoryState is what is remembered of a KafkaRebalance between reconciliations. After a restart of the operator it is
+// empty: some Events are then repeated, and timeouts and retry limits count from zero again.
+type inMemoryState struct {
+	// tracker follows the rebalance from its first plan to the check of its result, and counts its plans and failures.
+	tracker *moves.Run
 	// lastVerb is what the previous reconciliation decided to do, such as Propose or Move.
 	lastVerb        kafkarebalance.Verb
 	statusWrittenAt time.Time
-	cordonWait      cordonWait
-	trafficWait     sampler.Wait
+	// cordonWait tracks the wait for the log directories that the rebalance empties to be cordoned.
+	cordonWait cordonWait
+	// trafficWait records since when planning has been waiting for a measurement of the brokers' traffic.
+	trafficWait sampler.Wait
 	// dryRunTask is the ID of the task in which Cruise Control is calculating the proposal.
 	dryRunTask string
 	// reportedEvents has the message of the last Event, by reason.
@@ -28,7 +30,7 @@ type retainedState struct {
 }
 
 // resetForDecision resets the state that a new decision makes obsolete.
-func (a *retainedState) resetForDecision(d kafkarebalance.Decision) {
+func (a *inMemoryState) resetForDecision(d kafkarebalance.Decision) {
 	if d.Verb != a.lastVerb {
 		a.lastVerb = d.Verb
 		a.dryRunTask = ""
@@ -36,7 +38,7 @@ func (a *retainedState) resetForDecision(d kafkarebalance.Decision) {
 	if d.Next == apiv1.RebalancePendingProposal {
 		// The user has asked for a new proposal, so the retry limits start over. When Sluice plans again by itself, the state
 		// also becomes PendingProposal, but without a Decision, so the limits keep counting.
-		a.run.Restart()
+		a.tracker.Restart()
 		a.trafficWait = sampler.Wait{}
 	}
 }
