@@ -337,7 +337,7 @@ func TestLeaderBalancingReportsWhyItMakesNoChange(t *testing.T) {
 				ObjectMeta: newRebalance("more").ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Replicas: &one, Roles: []string{apiv1.RoleBroker}},
 			}))
 		},
-		"would outdate": func(e *keeperEnv) {
+		"would invalidate": func(e *keeperEnv) {
 			if e.pass(time.Second); e.strimzi != nil {
 				e.set(apiv1.AnnotationRebalanceRequest, "full")
 				e.strimzi.until("ProposalReady")

@@ -36,7 +36,7 @@ func TestFailureToAccessAStrimziClusterCausesOneWarningEventThatNamesTheFix(t *t
 		says   string
 	}{
 		"no answer":      {"", func(e *strimziEnv) { e.failCalls(kafka.ErrUnreachable, "") }, "create a KafkaUser"},
-		"a wrong login":  {"sluice", func(e *strimziEnv) { e.failCalls(kafka.ErrAuthentication, "") }, "sluice.dev/topics-listener names another"},
+		"a wrong login":  {"sluice", func(e *strimziEnv) { e.failCalls(kafka.ErrAuthentication, "") }, "another listener, set sluice.dev/topics-listener"},
 		"no permissions": {"sluice", func(e *strimziEnv) { e.failCalls(kafka.ErrAuthorization, "DescribeCluster") }, "Alter on the cluster"},
 		"no listener":    {"", func(e *strimziEnv) { e.undialled = SettingsError{Err: errors.New("add a listener")} }, "add a listener"},
 	} {

@@ -29,7 +29,7 @@ const (
 func (c Closure) Describe() (cause, remedy string) {
 	switch c {
 	case Draining:
-		return "being removed: a scale-down is in progress", "this continues when its replicas have been moved, or when the scale-down is reverted"
+		return "being removed: a scale-down is in progress", "the change resumes when the broker is empty, or when the scale-down is reverted"
 	case CordonedByAnnotation:
 		return "cordoned by annotation", "remove it from the annotation sluice.dev/cordon of the Kafka"
 	default:

@@ -152,7 +152,7 @@ func (l *Locks) BeginTurn(ctx context.Context, cluster string) (endTurn func(), 
 	case c.turnMutex <- struct{}{}:
 		return func() { <-c.turnMutex }, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("waiting for the requests of another mover to Kafka: %w", ctx.Err())
+		return nil, fmt.Errorf("waiting for another operation to finish its calls to Kafka: %w", ctx.Err())
 	}
 }
 

@@ -214,7 +214,7 @@ func (p Policy) Draining() Blocker {
 	}
 	const mode = apiv1.ModeRemoveBrokers
 	return cmp.Or(p.Blocker(mover), p.needsValidModes(),
-		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add it, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
+		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add that mode there, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
 }
 
 // StrimziScaling returns which brokers Strimzi is adding and removing, and which auto-rebalance modes (add-brokers,

@@ -187,10 +187,10 @@ var (
 	// ErrPlanLost means that the stored plan is missing or was changed.
 	ErrPlanLost = errors.New("the stored proposal is missing or was changed")
 	// ErrOtherCluster means that the Kafka resource has another cluster ID than the plan.
-	ErrOtherCluster = errors.New("the proposal was made for a cluster that this Kafka had before")
+	ErrOtherCluster = errors.New("the cluster ID of the Kafka has changed since the proposal was made")
 	// ErrPlanUnreadable means that the stored plan is unchanged, but cannot be read. It must be kept: it has the
 	// reassignments in flight and the throttles to restore, and the version that wrote it can continue it.
-	ErrPlanUnreadable = errors.New("it is kept, and no more replicas are moved; go back to the version of Sluice that wrote it")
+	ErrPlanUnreadable = errors.New("the unreadable proposal is kept, and no more replicas are moved; go back to the version of Sluice that wrote it")
 )
 
 // Invalid marks an error as ErrInvalid.
@@ -294,7 +294,7 @@ func (r *Run) resultOfEngineError(engine Engine, stopRequested bool, err error) 
 		leftBehind = "Cruise Control may still be moving replicas"
 	}
 	return Result{State: Abandoned, Err: err, Progress: executor.Progress{
-		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", leftBehind, err)},
+		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s (the attempt to stop has failed: %v)", leftBehind, err)},
 	}}
 }
 

@@ -198,7 +198,7 @@ func SuccessMessage(op autorebalance.Operation) string {
 		return describeOutcome(op, "it is empty, and Strimzi removes it with its next reconciliation",
 			"they are empty, and Strimzi removes them with its next reconciliation")
 	}
-	return describeOutcome(op, "it has its share", "they have their share")
+	return describeOutcome(op, "it has its share of the replicas", "they have their share of the replicas")
 }
 
 // RemovedMessage returns the message to use instead of SuccessMessage if Strimzi has already stopped or removed the emptied

@@ -35,7 +35,7 @@ var requestStates = []apiv1.RebalanceState{
 }
 
 // retryHint is appended to the message of a failed request, and tells the user how to try again.
-const retryHint = "; to try again, change the annotation " + apiv1.AnnotationRebalanceRequest + ", for example by another text after an @"
+const retryHint = "; to try again, change the annotation " + apiv1.AnnotationRebalanceRequest + ", for example from full to full@2"
 
 // String names the request at the start of the messages of Kubernetes Events.
 func (r Request) String() string { return "Request " + words.Printable(r.Text) }
@@ -58,7 +58,7 @@ func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	case text != r.Text:
 		return Request{Text: text}.Pending("a proposal is made as soon as nothing else has to be moved")
 	case r.HasPlan() && (!pools.Settled() || !slices.Equal(r.Among, pools.Staying)):
-		return r.Pending("the brokers change; a new proposal is made afterwards")
+		return r.Pending("brokers are being added or removed; a new proposal is made when that is done")
 	}
 	return r
 }

@@ -57,7 +57,8 @@ func ClusterOf(kafka *apiv1.Kafka) Cluster {
 // CheckID returns an error if id, the cluster ID that the brokers report, differs from the ID in the Kafka's status.
 func (c Cluster) CheckID(id string) error {
 	if id != c.ID {
-		return fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", id, c.Name, c.ID)
+		return fmt.Errorf("the brokers report the cluster ID %s, but status.clusterId of Kafka %s is %s: "+
+			"check that Sluice connects to the right brokers", id, c.Name, c.ID)
 	}
 	return nil
 }

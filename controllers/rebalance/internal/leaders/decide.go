@@ -85,11 +85,11 @@ func (s *kubernetesState) whyBalanceWaits() string {
 	// A user's request awaits approval. s.record.Request() is the request that this reconciler has made itself, which does not
 	// count.
 	case s.scaling.Request.Text != s.record.Request() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
-		return "other leaders would outdate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
+		return "changing leaders would invalidate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
 	for _, r := range s.rebalances {
 		if r != s.offeredRebalance && awaitsApproval(r.State()) {
-			return "other leaders would outdate the proposal of " + kafkarebalance.Holder(r).Name + ": approve or delete it"
+			return "changing leaders would invalidate the proposal of " + kafkarebalance.Holder(r).Name + ": approve or delete it"
 		}
 	}
 	return ""
@@ -184,7 +184,7 @@ func describeMissingACLs(m *traffic.Measurement) (text string) {
 	for _, spot := range m.BlindSpots {
 		switch spot.Reason {
 		case traffic.HiddenGroups:
-			text += "; bytes out lack some consumer groups (" + spot.Reason + "): grant DESCRIBE on all groups"
+			text += "; the outgoing traffic of some consumer groups is not measured (" + spot.Reason + "): grant DESCRIBE on all groups"
 		case traffic.HiddenTopics:
 			text += "; some topics are not measured (" + spot.Reason + "): grant DESCRIBE on all topics"
 		}

@@ -222,7 +222,7 @@ func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Clu
 	// health.Kafka to that interface would break these programs, hence the type assertion.
 	healthClient, ok := admin.(health.Kafka)
 	if !ok {
-		return nil, errors.New("the client of this program cannot read topic configs")
+		return nil, errors.New("the Kafka client built into this operator has no method to read topic configs: report this to its maintainers")
 	}
 	cluster, err := health.Observe(ctx, healthClient)
 	if err != nil {

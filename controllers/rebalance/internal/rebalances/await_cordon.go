@@ -93,7 +93,7 @@ func (r *reconciliation) describeUncordonedDirs(ctx context.Context, dirs map[in
 	for _, id := range slices.Sorted(maps.Keys(dirs)) {
 		brokerDirs, err := e.Client.Replicas(ctx, id) // returns the broker's log directories with their replicas
 		if err != nil {
-			uncordoned = append(uncordoned, fmt.Sprintf("those of broker %d (%v)", id, err))
+			uncordoned = append(uncordoned, fmt.Sprintf("the log directories of broker %d (%v)", id, err))
 			continue
 		}
 		if paths := uncordonedDirs(brokerDirs, dirs[id]); len(paths) > 0 {

@@ -23,7 +23,7 @@ func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, leftBehi
 		reason = driver.ReasonCruiseControlFailed
 	}
 	if report.State == "" && leftBehind != "" {
-		r.event(driver.ReasonRebalanceAbandoned, "It is released without having been stopped: %s", leftBehind)
+		r.event(driver.ReasonRebalanceAbandoned, "The finalizer of this KafkaRebalance is removed, although its cleanup in Kafka is incomplete: %s", leftBehind)
 		return
 	}
 	r.event(reason, "%s", report.Message)

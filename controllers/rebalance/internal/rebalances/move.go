@@ -100,8 +100,8 @@ func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, erro
 	// then only loses the earlier throttle rates, which it would have restored afterward.
 	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
 	if isUnavailable && r.storedSession().CruiseControl.URL != "" {
-		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
-			"cannot be restored, because %v. If there were any, set them again when it has ended", err)
+		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control's task is not affected, but the throttles that were set before this rebalance "+
+			"cannot be restored, because %v. If there were any, set them again after the rebalance has ended", err)
 		return &proposal.Proposal{ClusterID: r.cluster().ID}, nil
 	}
 	return p, err

@@ -213,7 +213,7 @@ func (s Store) LoadPlan(ctx context.Context, r Record, location kafkarebalance.P
 	if err != nil {
 		// The text of ErrPlanUnreadable ends with the first remedy, which is to run the version of Sluice that wrote the
 		// proposal.
-		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(location.First), err, moves.ErrPlanUnreadable)
+		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to get a new proposal", r.partName(location.First), err, moves.ErrPlanUnreadable)
 	}
 	// The hash does not rule out tampering: for clusters that Strimzi runs, it is itself stored in a ConfigMap that users can
 	// edit. So refuse a plan that would change a replication factor, which Sluice never plans.

@@ -127,7 +127,7 @@ func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling
 	// traffic.Kafka to that interface would break these programs, hence the type assertion.
 	trafficClient, ok := s.client.(traffic.Kafka)
 	if !ok {
-		return errors.New("the client of this program cannot read offsets and groups")
+		return errors.New("the Kafka client built into this operator has no methods to read offsets and groups: report this to its maintainers")
 	}
 	recorder := &recordingClient{Kafka: trafficClient, cluster: s.cluster}
 	s.sampler.SetKafka(recorder)

@@ -92,12 +92,13 @@ func (s *reconciliation) describeAccessRemedy(err error) string {
 		return fmt.Sprintf("Create a KafkaUser with the permissions to move replicas, name its Secret in the annotation %s of the Kafka, and its listener in %s", credentials, listener)
 	case secret == "":
 		return fmt.Sprintf("Check that the brokers run. If the listener needs authentication, create a KafkaUser and name its Secret in the annotation %s of the Kafka; "+
-			"%s names another listener", credentials, listener)
+			"to use another listener, set %s", credentials, listener)
 	case isDenied:
-		return fmt.Sprintf("Grant the user of the Secret %s (annotation %s) Describe, DescribeConfigs and AlterConfigs on all topics, and these and Alter on the cluster",
+		return fmt.Sprintf("Grant the user of the Secret %s (annotation %s) Describe, DescribeConfigs and AlterConfigs on all topics, "+
+			"and Describe, DescribeConfigs, AlterConfigs and Alter on the cluster",
 			words.Quote(secret), credentials)
 	}
-	return fmt.Sprintf("Check that the brokers run, and that the Secret %s (annotation %s) has valid credentials for the listener; %s names another listener",
+	return fmt.Sprintf("Check that the brokers run, and that the Secret %s (annotation %s) has valid credentials for the listener; to use another listener, set %s",
 		words.Quote(secret), credentials, listener)
 }
 

@@ -51,5 +51,5 @@ func (s *reconciliation) reportUnusableRecord(err error) {
 		return
 	}
 	s.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
-		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.stateConfigMap().Key, err))
+		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers get no replicas", s.stateConfigMap().Key, err))
 }

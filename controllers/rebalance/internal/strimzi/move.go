@@ -137,6 +137,6 @@ func (s *reconciliation) stopUnrecordedPlan(ctx context.Context) (time.Duration,
 	if result.State == moves.Stopping || result.State == moves.Blocked {
 		return result.Again, result.Err
 	}
-	s.endPlan("The moves whose record was deleted", result)
+	s.endPlan("Stopping the reassignments after Sluice's state ConfigMap was deleted", result)
 	return driver.Immediately, nil
 }
