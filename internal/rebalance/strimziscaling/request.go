@@ -24,7 +24,8 @@ type Request struct {
 	State   apiv1.RebalanceState
 	Message string
 	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
-	// lists the IDs of the brokers that the node pools asked for when the proposal was made.
+	// has the IDs of the brokers that the proposal was planned for: all brokers of the node pools at that time, except those
+	// that were being removed.
 	ID, Table string
 	Among     []int32
 }
@@ -34,7 +35,7 @@ var requestStates = []apiv1.RebalanceState{
 }
 
 // retryHint is appended to the message of a failed request, and tells the user how to try again.
-const retryHint = "; to try again, change the annotation " + apiv1.AnnotationRebalanceRequest + ", for example by another text after an @"
+const retryHint = "; to try again, change the annotation " + apiv1.AnnotationRebalanceRequest + ", for example from full to full@2"
 
 // String names the request at the start of the messages of Kubernetes Events.
 func (r Request) String() string { return "Request " + words.Printable(r.Text) }
@@ -57,7 +58,7 @@ func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	case text != r.Text:
 		return Request{Text: text}.Pending("a proposal is made as soon as nothing else has to be moved")
 	case r.HasPlan() && (!pools.Settled() || !slices.Equal(r.Among, pools.Staying)):
-		return r.Pending("the brokers change; a new proposal is made afterwards")
+		return r.Pending("brokers are being added or removed; a new proposal is made when that is done")
 	}
 	return r
 }

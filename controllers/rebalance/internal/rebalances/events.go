@@ -23,7 +23,7 @@ func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, leftBehi
 		reason = driver.ReasonCruiseControlFailed
 	}
 	if report.State == "" && leftBehind != "" {
-		r.event(driver.ReasonRebalanceAbandoned, "It is released without having been stopped: %s", leftBehind)
+		r.event(driver.ReasonRebalanceAbandoned, "The finalizer of this KafkaRebalance is removed, although its cleanup in Kafka is incomplete: %s", leftBehind)
 		return
 	}
 	r.event(reason, "%s", report.Message)
@@ -34,7 +34,7 @@ func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, leftBehi
 
 // eventOnce records an Event unless the last one for this reason had the same message.
 func (r *reconciliation) eventOnce(reason driver.EventReason, format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); r.retained.reportedEvents.IsNew(reason, text) {
+	if text := fmt.Sprintf(format, args...); r.inMemory.reportedEvents.IsNew(reason, text) {
 		r.event(reason, "%s", text)
 	}
 }
