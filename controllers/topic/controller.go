@@ -23,12 +23,13 @@ import (
 type key = types.NamespacedName
 
 // Controller applies KafkaTopics to Kafka while this process is the leader. For each Kafka cluster whose topics it manages, it
-// runs one reconcile loop (the type loop) with its own queue and connection.
+// runs one reconcile loop with its own queue and connection.
 type Controller struct {
 	opts     Options
 	cache    cache.Cache
 	recorder events.Recorder
-	// kafkaWatcher starts and stops loops for Kafka resources. It is nil unless Options.Kafkas is set.
+	// kafkaWatcher starts and stops loops for Kafka resources. It is nil unless the boolean Options.Kafkas enables managing the
+	// topics of Kafka resources.
 	kafkaWatcher    *kafkaWatcher
 	connections     *connection.Pool
 	reconcileConfig *reconcile.Config
@@ -39,9 +40,9 @@ type Controller struct {
 	loops []*loop
 	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
 	unassigned map[key]*apiv1.KafkaTopic
-	// missingKafkas handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
+	// missingKafkaHandler handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
 	// hang.
-	missingKafkas *missingKafkaHandler
+	missingKafkaHandler *missingKafkaHandler
 	// loopGroup has the context and wait group in which loops are started. It is nil until this process is the leader and has
 	// listed the KafkaTopics.
 	loopGroup *loopGroup
@@ -63,6 +64,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 	if err != nil {
 		return err
 	}
+	// TopicOnly is set for the standalone topic operator, which may write only KafkaTopics, and therefore logs its Events.
 	var recorder events.Recorder = eventLog{mgr.GetLogger()}
 	if !opts.TopicOnly {
 		recorder = events.For(mgr, "sluice-topic")
@@ -87,6 +89,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 		return err
 	}
 	if opts.TopicOnly {
+		// The standalone topic operator runs only this controller, so it is ready only while the reconcile loops run.
 		if err := mgr.AddReadyzCheck("topic-controller", func(*http.Request) error { return c.Running() }); err != nil {
 			return err
 		}
@@ -111,6 +114,7 @@ func newController(
 		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
 		connections: &connection.Pool{
 			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
+			// RunsClusters is set if this process also runs brokers, and so has client certificates for them.
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,
 		},
 		reconcileConfig: &reconcile.Config{
@@ -121,7 +125,7 @@ func newController(
 			OrphanUnreachable: opts.OrphanUnreachable, OrphanAfter: opts.OrphanAfter, Namespaced: opts.Namespaced || opts.TopicOnly,
 		},
 	}
-	controller.missingKafkas = newMissingKafkaHandler(controller)
+	controller.missingKafkaHandler = newMissingKafkaHandler(controller)
 	for _, cluster := range opts.Clusters {
 		controller.manageCluster(cluster, nil)
 	}
@@ -163,6 +167,7 @@ func (c *Controller) Start(ctx context.Context) error {
 // KafkaTopic that happens while no operator pod is the leader.
 func (c *Controller) warnOfMissedDeletions(ctx context.Context) {
 	if !c.opts.UseFinalizers {
+		// The message means: if a KafkaTopic is deleted while there is no leader, its topic stays in Kafka.
 		ctrl.LoggerFrom(ctx).Info("Finalizers are disabled: topics whose KafkaTopics are deleted while no operator leads stay in Kafka")
 	}
 }
@@ -177,7 +182,7 @@ func (c *Controller) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	goroutines.Go(func() { c.reconcileConfig.Schema.Follow(ctx, schemaRereadDelay) })
-	goroutines.Go(func() { c.missingKafkas.run(ctx) })
+	goroutines.Go(func() { c.missingKafkaHandler.run(ctx) })
 	c.startLoops(ctx, &goroutines)
 	if c.kafkaWatcher != nil {
 		return c.kafkaWatcher.run(ctx)

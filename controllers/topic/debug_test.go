@@ -44,7 +44,7 @@ func (e *env) settled(n int) {
 	e.kafka.Reset()
 }
 
-func TestResyncEndpointReconcilesAllTopicsInFullBatches(t *testing.T) {
+func TestManualResyncReconcilesAllTopicsInBatchesOfTheMaximumSize(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2 })
 	e.settled(5)
 	code, got := e.askResync(http.MethodPost)
@@ -85,7 +85,7 @@ func TestResyncEndpointReportsTheProgressOfEachCluster(t *testing.T) {
 	}
 }
 
-func TestResyncEndpointQueuesDeletedAndEditedKafkaTopicsFirst(t *testing.T) {
+func TestManualResyncStartsWithDeletedAndEditedKafkaTopics(t *testing.T) {
 	e := newEnv(t)
 	e.settled(2)
 	deleting := aTopic("z-deleting", func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: fake.Start} })

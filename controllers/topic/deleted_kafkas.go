@@ -35,18 +35,21 @@ type missingKafkaHandler struct {
 }
 
 func newMissingKafkaHandler(c *Controller) *missingKafkaHandler {
+	// The queue keeps keys with the same lock name from being handled at the same time. This handler needs no such locks.
+	noLock := func(key) string { return "" }
 	return &missingKafkaHandler{
 		controller: c,
-		queue:      batch.NewQueue(c.opts.Clock, func(key) string { return "" }),
+		queue:      batch.NewQueue(c.opts.Clock, noLock),
 		topics:     map[key]*apiv1.KafkaTopic{},
 	}
 }
 
-// enqueueIfNeeded queues a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet. It skips a
+// enqueueIfStuck queues a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet. It skips a
 // KafkaTopic that belongs to a loop (unassigned is false), has no cluster label, or does not match the label selector. It
 // queues nothing if the controller does not watch Kafka resources.
-func (d *missingKafkaHandler) enqueueIfNeeded(t *apiv1.KafkaTopic, unassigned bool) {
+func (d *missingKafkaHandler) enqueueIfStuck(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
+	// Strimzi's topic operator uses a finalizer with the same name, so check also that it was Sluice that added the finalizer.
 	blockedByFinalizer := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) &&
 		topicplan.OwnsFinalizer(t)
 	lacksStatus := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
@@ -89,25 +92,28 @@ func (d *missingKafkaHandler) run(ctx context.Context) {
 
 // handleBatch handles a batch of KafkaTopics. It asks the API server only once whether each Kafka exists.
 func (d *missingKafkaHandler) handleBatch(ctx context.Context, keys []key) {
-	orphans := d.controller.reconcileConfig.NewOrphans()
+	// The helper handles "orphans": topics that stay in Kafka although their KafkaTopics are deleted. Its method Release removes
+	// Sluice's finalizer without deleting the topic.
+	helper := d.controller.reconcileConfig.NewOrphans()
 	byKafka := d.groupByKafka(keys)
 	for _, kafka := range slices.SortedFunc(maps.Keys(byKafka), index.CompareKeys) {
 		// goneMessage is empty if the Kafka exists or could not be read.
-		goneMessage, err := orphans.KafkaGone(ctx, kafka)
+		goneMessage, err := helper.KafkaGone(ctx, kafka)
 		if err != nil && ctx.Err() == nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of topics that are being deleted exists: trying again")
 		}
 		for _, t := range byKafka[kafka] {
 			var done bool
 			if t.DeletionTimestamp != nil {
-				done = goneMessage != "" && orphans.Release(ctx, t, kafka, goneMessage)
+				done = goneMessage != "" && helper.Release(ctx, t, kafka, goneMessage)
 			} else {
-				done = err == nil && (goneMessage == "" || orphans.ReportMissingKafka(ctx, t, goneMessage))
+				done = err == nil && (goneMessage == "" || helper.ReportMissingKafka(ctx, t, goneMessage))
 			}
 			if done {
 				d.markHandled(t)
 			} else {
-				d.queue.Retry(client.ObjectKeyFromObject(t), batch.Change, 0)
+				const minDelay = 0 // only the backoff delays the retry
+				d.queue.Retry(client.ObjectKeyFromObject(t), batch.Change, minDelay)
 			}
 		}
 	}

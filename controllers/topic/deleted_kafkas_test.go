@@ -56,7 +56,7 @@ func TestDeletedKafkaTopicLosesItsFinalizerIfItsKafkaIsGone(t *testing.T) {
 			if got := e.CountEvents("TopicOrphaned") == 1; got != test.want {
 				t.Errorf("events: %q", e.Events)
 			}
-			if test.want && (e.c.missingKafkas.queue.Len() > 0 || len(e.c.missingKafkas.topics) > 0) {
+			if test.want && (e.c.missingKafkaHandler.queue.Len() > 0 || len(e.c.missingKafkaHandler.topics) > 0) {
 				t.Error("it is still queued")
 			}
 			if test.kafka && !test.want {
@@ -102,12 +102,12 @@ func TestDeletedKafkaTopicLosesItsFinalizerIfItsKafkaIsDeletedDuringAnOutage(t *
 // sweep releases resources that belong to no cluster, if any are due.
 func (e *env) sweep() {
 	e.T.Helper()
-	b, ready := e.next(e.c.missingKafkas.queue)
+	b, ready := e.next(e.c.missingKafkaHandler.queue)
 	if !ready {
 		return
 	}
-	e.c.missingKafkas.handleBatch(e.ctx, b.Keys)
-	e.c.missingKafkas.queue.Done(b)
+	e.c.missingKafkaHandler.handleBatch(e.ctx, b.Keys)
+	e.c.missingKafkaHandler.queue.Done(b)
 	e.sync()
 }
 

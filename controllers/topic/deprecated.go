@@ -47,8 +47,9 @@ const NoEngineExternal = connection.NoEngineExternal
 // Deprecated: use [connection.NoEngineTopicOnly].
 const NoEngineTopicOnly = connection.NoEngineTopicOnly
 
-// Cordons returns a function that reads which brokers of a Kafka must get no new replicas, and why. Like the function from
-// [connection.MoveLimits], the returned function fails if no replicas can be moved in that Kafka.
+// Cordons returns a function that reads which brokers of a Kafka must get no new replicas. The result maps the ID of each such
+// broker to the reason. Like the function from [connection.MoveLimits], the returned function fails if no replicas can be moved
+// in that Kafka.
 //
 // Deprecated: use [connection.MoveLimits].
 func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]moves.Closure, error) {

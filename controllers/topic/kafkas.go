@@ -102,7 +102,7 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 	}
 	decision, managedElsewhere := decideAction(kafka, r.controller.matchesExternalCluster(k), podSets)
 	if decision != leaveToOtherManager {
-		r.reportedEvents.End(k)
+		r.reportedEvents.End(k) // if another manager takes the topics again later, that gets a new Event
 	}
 	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
 	return result, nil
@@ -119,11 +119,12 @@ func (r *kafkaWatcher) strimziPodSetNames(ctx context.Context, k key, kafka *api
 	if kafka == nil || !wantsStrimziTopicOperator(kafka) || !kafka.TopicsHandedOver() && r.controller.activeLoop(k.String()) == nil {
 		return nil, nil
 	}
-	sets, err := podsets.Of(ctx, r.mapper, r.controller.reconcileConfig.Live, k)
+	uncachedReader := r.controller.reconcileConfig.Live
+	sets, err := podsets.Of(ctx, r.mapper, uncachedReader, k)
 	if err != nil || len(sets) == 0 || !kafka.HandedOver() {
 		return sets, err
 	}
-	sluicePods, err := podsets.PodsOf(ctx, r.controller.reconcileConfig.Live, k, apiv1.FieldManager)
+	sluicePods, err := podsets.PodsOf(ctx, uncachedReader, k, apiv1.FieldManager)
 	if err != nil || len(sluicePods.Nodes) > 0 {
 		return nil, err
 	}

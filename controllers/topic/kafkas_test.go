@@ -453,7 +453,7 @@ func TestMetricsOfAKafkaAreRemovedWhenSluiceStopsManagingItsTopics(t *testing.T)
 	}
 }
 
-func TestRelabelingAKafkaTopicWhileManagedClustersChangeLeavesATopicInBothClusters(t *testing.T) {
+func TestRelabelingKeepsTheOldTopicAndCreatesOneInTheNewCluster(t *testing.T) {
 	for _, order := range [][]string{
 		{"relabel", "start", "stop"}, {"relabel", "stop", "start"}, {"start", "relabel", "stop"},
 		{"start", "stop", "relabel"}, {"stop", "relabel", "start"}, {"stop", "start", "relabel"},
@@ -491,7 +491,7 @@ func TestRelabelingAKafkaTopicWhileManagedClustersChangeLeavesATopicInBothCluste
 	}
 }
 
-func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfItsKafkaIsDeleted(t *testing.T) {
+func TestUnlabeledKafkaTopicLosesItsFinalizerEvenIfItsFormerKafkaIsDeleted(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	k := fake.Kafka("k")
@@ -513,7 +513,7 @@ func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfItsKafkaIsDelete
 	}
 }
 
-func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfTopicManagementRestarts(t *testing.T) {
+func TestUnlabeledKafkaTopicLosesItsFinalizerEvenIfItsReconcileLoopIsReplaced(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")), aTopic("stays", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -536,7 +536,7 @@ func TestKafkaTopicWithoutItsClusterLabelLosesItsFinalizerEvenIfTopicManagementR
 	}
 }
 
-func TestDeletedKafkaTopicOfAnUnmanagedKafkaLosesSluicesFinalizerDespiteAnotherFinalizer(t *testing.T) {
+func TestSluiceRemovesOnlyItsOwnFinalizerWhenAKafkaLosesItsAnnotation(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k"), func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/hold"} }))
 	e.put(fake.Kafka("k"))
@@ -551,7 +551,7 @@ func TestDeletedKafkaTopicOfAnUnmanagedKafkaLosesSluicesFinalizerDespiteAnotherF
 	}
 }
 
-func TestDeletedKafkaTopicIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *testing.T) {
+func TestKafkaTopicIsNotQueuedForFinalizerRemovalWhenItsKafkaIsAnnotatedAgain(t *testing.T) {
 	e := newKafkasEnv(t, func(o *Options) { o.Kafkas = true })
 	e.Create(aTopic("orders", fake.InCluster("k")))
 	e.put(fake.Kafka("k"))
@@ -560,7 +560,7 @@ func TestDeletedKafkaTopicIsNotTreatedAsOrphanedOnceItsKafkaIsManagedAgain(t *te
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.Delete("orders")
 	e.put(fake.Kafka("k"))
-	if n := len(e.c.missingKafkas.topics); n > 0 {
+	if n := len(e.c.missingKafkaHandler.topics); n > 0 {
 		t.Errorf("%d are released elsewhere", n)
 	}
 }

@@ -66,6 +66,7 @@ func newLoop(c *Controller, cluster connection.Cluster, blocker *connection.Bloc
 	}
 	l.connection = c.connections.New(cluster, blocker, l)
 	l.engineRunner = newEngineRunner(l.connection, c.opts.Clock)
+	// NameOf returns the name of a KafkaTopic's topic in Kafka. The queue never hands one topic to two workers at a time.
 	l.queue = batch.NewQueue(c.opts.Clock, l.index.NameOf)
 	l.reconciler = reconcile.New(c.reconcileConfig, l.index, l.queue, l)
 	for range c.opts.Workers {
@@ -173,7 +174,7 @@ func (l *loop) reconcileBatches(acceptCtx, workCtx context.Context, heartbeat *b
 	}
 	window := batch.Window{MaxSize: l.controller.opts.MaxBatchSize, Linger: l.controller.opts.MaxBatchLinger}
 	for {
-		heartbeat.Wait()
+		heartbeat.Wait() // an idle worker does not count as stuck
 		b, err := l.queue.Next(acceptCtx, window)
 		if err != nil {
 			return // stopped
@@ -186,13 +187,14 @@ func (l *loop) reconcileBatches(acceptCtx, workCtx context.Context, heartbeat *b
 }
 
 // reconcileBatch reconciles a batch. A short outage of Kafka leaves the statuses unchanged. Only after UnreachableAfter are the
-// waiting resources marked as not ready.
+// KafkaTopics with unapplied changes marked as not ready.
 func (l *loop) reconcileBatch(ctx context.Context, b batch.Batch[key], heartbeat *batch.Heartbeat) {
 	defer l.controller.opts.Metrics.BeginBatch(l.id())()
-	lease := l.connection.Lease()
-	defer lease.Release()
+	// Borrow the current Kafka clients, so that a reconnect does not close them during the batch.
+	borrowed := l.connection.Lease()
+	defer borrowed.Release()
 	cluster, _ := l.connection.Cluster()
-	result := l.reconciler.Batch(ctx, b, cluster, lease.Clients, heartbeat)
+	result := l.reconciler.Batch(ctx, b, cluster, borrowed.Clients, heartbeat)
 	if result.UnreachableFor >= l.controller.opts.UnreachableAfter {
 		l.reconciler.MarkUnready(ctx, cluster, heartbeat, l.connection.UnreachableMessage())
 	}

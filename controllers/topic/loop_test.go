@@ -53,7 +53,7 @@ func TestMetricsCountReconciliationsByResult(t *testing.T) {
 	wantReconciliations(t, reg, "west", reconciliations{})
 }
 
-func TestTopicChangedDuringItsReconciliationIsCountedAsLockedInMetrics(t *testing.T) {
+func TestMetricsCountAChangeThatHadToWaitForARunningReconciliation(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	e := newEnv(t, func(o *Options) { o.Metrics = metrics.NewTopic(reg) })
 	e.Create(aTopic("orders"))

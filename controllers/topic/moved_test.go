@@ -135,7 +135,7 @@ func TestKafkaTopicRelabeledToAnotherClusterKeepsItsFinalizer(t *testing.T) {
 	}
 }
 
-func TestKafkaTopicWhoseClusterLabelIsRestoredDuringFinalizerRemovalStaysManaged(t *testing.T) {
+func TestKafkaTopicStaysManagedWhenItsClusterLabelIsQuicklyRestored(t *testing.T) {
 	for name, finalizer := range map[string]bool{"before our finalizer is off": false, "right after our finalizer is off": true} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -262,7 +262,7 @@ func TestPausedKafkaTopicRelabeledToAnotherClusterDeletesNoTopicThere(t *testing
 }
 
 // The resource keeps its topic ID through all changes, and a topic with the same name in another cluster has a different ID.
-func TestDeletingAKafkaTopicThatSwitchedClustersKeepsASameNamedTopicThere(t *testing.T) {
+func TestDeletionKeepsAnUnrelatedTopicWhenTheKafkaTopicHasSwitchedToItsCluster(t *testing.T) {
 	paused, unmanaged := annotation(apiv1.AnnotationPauseReconciliation, "true"), annotation(apiv1.AnnotationManaged, "false")
 	for name, before := range map[string][]func(*apiv1.KafkaTopic){
 		"as it is":                           nil,
@@ -342,7 +342,7 @@ func TestKafkaTopicRelabeledToAnotherClusterDoesNotReportItsTopicAsRecreated(t *
 	}
 }
 
-func TestUnmanagedConfigWarningSurvivesMistypingAndCorrectingTheClusterLabel(t *testing.T) {
+func TestWarningAboutConfigsMissingFromTheSpecSurvivesAClusterLabelTypo(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"cleanup.policy": "compact"}})

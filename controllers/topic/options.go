@@ -33,7 +33,8 @@ type Options struct {
 	MaxBatchLinger time.Duration
 	// ResyncInterval is how often every topic is reconciled.
 	ResyncInterval time.Duration
-	// UnreachableAfter is how long a cluster may be unreachable before the statuses of waiting resources report the outage.
+	// UnreachableAfter is how long a cluster may be unreachable before the outage is reported in the statuses of the KafkaTopics
+	// whose changes wait to be applied to that cluster.
 	UnreachableAfter time.Duration
 	// Workers is the number of batches of one cluster in progress at a time.
 	Workers int

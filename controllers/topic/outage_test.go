@@ -42,7 +42,7 @@ func TestShortKafkaOutageDoesNotMarkKafkaTopicsAsNotReady(t *testing.T) {
 	}
 }
 
-func TestLongKafkaOutageAppearsOnlyInTheStatusOfPendingKafkaTopics(t *testing.T) {
+func TestLongOutageMakesOnlyKafkaTopicsWithUnappliedChangesNotReady(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"))
 	e.turn()
@@ -87,7 +87,7 @@ func TestInvalidKafkaTopicKeepsItsOwnErrorDuringALongKafkaOutage(t *testing.T) {
 }
 
 // Only an uninterrupted outage counts: Kafka may have been reachable while nothing was asked of it.
-func TestDeletedKafkaTopicOrphansItsTopicOnlyAfterTenMinutesOfUninterruptedOutage(t *testing.T) {
+func TestDeletionGivesUpOnlyWhenKafkaIsUnreachableForTenMinutesStraight(t *testing.T) {
 	unreachable := fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)
 	for name, breakIt := range map[string]func(e *env){
 		"it answered": func(e *env) {

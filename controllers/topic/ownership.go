@@ -25,7 +25,9 @@ const (
 
 // wantsStrimziTopicOperator reports whether Strimzi's Topic Operator manages the topics of a Kafka once Strimzi runs it.
 func wantsStrimziTopicOperator(k *apiv1.Kafka) bool {
-	return effective.OperatorOf(k, true) == effective.Strimzi
+	// OperatorOf returns the operator that effectively manages the topics: Strimzi, Sluice, or none.
+	const runByStrimzi = true
+	return effective.OperatorOf(k, runByStrimzi) == effective.Strimzi
 }
 
 // action is what to do with the topics of a Kafka.
@@ -51,16 +53,19 @@ const (
 // entry of externalClusters has the Kafka's name and namespace, and podSets are the StrimziPodSets that run the Kafka. For
 // leaveToOtherManager, the error says who manages the topics instead.
 func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
-	switch operator := effective.OperatorOf(k, len(podSets) > 0); {
+	runByStrimzi := len(podSets) > 0
+	annotatedForSluice := k.TopicsHandedOver() // an annotation asks Sluice to manage the topics
+	switch operator := effective.OperatorOf(k, runByStrimzi); {
 	case k == nil || k.DeletionTimestamp != nil:
 		return forgetDeletedKafka, nil
-	case operator == effective.Strimzi && !k.TopicsHandedOver(): // no annotation asks Sluice to manage the topics
+	case operator == effective.Strimzi && !annotatedForSluice:
 		return returnToStrimzi, nil
 	case operator == effective.Nobody:
 		return removeFinalizers, nil
 	case external:
-		// The user could mean either the Kafka or the external cluster. The external cluster wins because it was configured
-		// first, and the topics in its other namespaces are not disturbed.
+		// The KafkaTopics could be meant for either the Kafka or the external cluster. The external cluster wins, for two reasons:
+		// it is configured when the operator starts, before any Kafka is read, and keeping it does not disturb the topics in its
+		// other namespaces.
 		return leaveToOtherManager, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
 				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}

@@ -15,7 +15,7 @@ func withStrimzisOperator(k *apiv1.Kafka) {
 	k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
 }
 
-func TestDecideActionChoosesWhoManagesTheTopicsOfAKafka(t *testing.T) {
+func TestTopicOwnershipDependsOnAnnotationsStrimziAndExternalClusters(t *testing.T) {
 	now := metav1.NewTime(time.Unix(1, 0))
 	for name, test := range map[string]struct {
 		kafka   *apiv1.Kafka

@@ -48,7 +48,7 @@ func (e *env) wantTurns(want int) {
 	})
 }
 
-func TestRebalanceEngineIsPolledUntilAllReplicaMovesAreDone(t *testing.T) {
+func TestControllerAdvancesAReplicationFactorChangeUntilItIsDone(t *testing.T) {
 	e := changing(t)
 	e.moving()
 	e.wantTurns(1) // something may be left from before
@@ -122,7 +122,7 @@ func (b *boundedEngine) PollReplicas(ctx context.Context, sessions map[string]st
 	return b.Engine.PollReplicas(ctx, sessions)
 }
 
-func TestRebalanceEngineCallsTimeOutBeforeTheHealthCheckWouldFail(t *testing.T) {
+func TestReplicationFactorRequestsHaveAShorterTimeoutThanTheHealthCheck(t *testing.T) {
 	e := changing(t)
 	engine := &boundedEngine{Engine: e.engine}
 	e.loop.connection.Use(connection.Clients{Admin: e.kafka, Engine: engine})

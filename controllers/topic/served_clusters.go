@@ -89,11 +89,13 @@ func (c *Controller) manageCluster(cluster connection.Cluster, blocker *connecti
 		switch t := c.unassigned[k]; {
 		case c.loopOf(t) == l:
 			delete(c.unassigned, k)
-			c.missingKafkas.forget(k)
+			c.missingKafkaHandler.forget(k)
 			c.removeFromOtherLoops(l, k)
-			l.reconciler.Observe(t, true)
+			const initialList = true // the KafkaTopic gets a low priority, unless it has an unreconciled change
+			l.reconciler.Observe(t, initialList)
 		case l.predecessor != nil && l.predecessor.index.Has(k):
-			l.reconciler.Release(t) // the old loop may end before it has removed the finalizer
+			// Release queues the removal of Sluice's finalizer. The old loop may end before it has removed the finalizer.
+			l.reconciler.Release(t)
 		}
 	}
 	c.startLoopIfLeader(l)
@@ -125,10 +127,12 @@ func (c *Controller) stopManagingCluster(id string, dropFinalizers bool) (found 
 		k := client.ObjectKeyFromObject(t)
 		c.unassigned[k] = t
 		if dropFinalizers {
-			l.reconciler.Release(t)
+			l.reconciler.Release(t) // queues the removal of the finalizer
 		} else {
-			l.reconciler.Forget(k)
-			c.missingKafkas.enqueueIfNeeded(t, true)
+			l.reconciler.Forget(k) // drops the KafkaTopic from the loop, and leaves its finalizer
+			// If the Kafka was deleted, the finalizer must not keep the KafkaTopic from being deleted.
+			const unassigned = true
+			c.missingKafkaHandler.enqueueIfStuck(t, unassigned)
 		}
 	}
 	// The loop keeps running until it has removed the finalizers of the KafkaTopics that are still in its index.

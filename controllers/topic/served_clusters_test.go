@@ -63,7 +63,7 @@ func (e *env) recordDials() (dials func() []string) {
 	}
 }
 
-func TestSecretChangedDuringABatchClosesTheOldConnectionOnlyAfterwards(t *testing.T) {
+func TestReconciliationFinishesOnTheOldConnectionWhenTheSecretIsChanged(t *testing.T) {
 	e := newEnv(t, withCA)
 	e.loop.connection.Disconnect(nil)
 	dials := e.recordDials()
@@ -101,7 +101,7 @@ func TestSecretChangedDuringABatchClosesTheOldConnectionOnlyAfterwards(t *testin
 	}
 }
 
-func TestConnectionIsKeptWhileNewSettingsCannotBeUsed(t *testing.T) {
+func TestOldConnectionIsKeptWhenReconnectingWithTheCurrentSecretFails(t *testing.T) {
 	for name, breaks := range map[string]func(e *env){
 		"a deleted Secret": func(e *env) {
 			e.DeleteObject(&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "sluice", Name: "ca"}})
@@ -170,7 +170,7 @@ func TestAuthenticationFailureCausesTheSecretToBeReadImmediately(t *testing.T) {
 	})
 }
 
-func TestRemovingAClusterClosesItsConnectionOnlyAfterTheRunningBatch(t *testing.T) {
+func TestConnectionStaysOpenForTopicsInProgressWhenSluiceStopsManagingACluster(t *testing.T) {
 	e := newEnv(t, fast)
 	began, goOn := make(chan struct{}), make(chan struct{})
 	e.kafka.BeforeCall = func(call string, _ []string) {
@@ -214,7 +214,7 @@ func topicReady(kt *apiv1.KafkaTopic) bool {
 	return c.Type == apiv1.ConditionReady && c.Status == "True" && kt.Status.ObservedGeneration == kt.Generation
 }
 
-func TestKafkaClusterConfiguredUnderTwoNamesGetsNoTopicsThroughTheSecondName(t *testing.T) {
+func TestSecondClusterIsNotReconciledWhenTwoReportTheSameClusterID(t *testing.T) {
 	e, west := newEnv(t), fake.NewAdmin()
 	west.ID = e.kafka.ID
 	e.dial = func(c connection.Cluster) (connection.Clients, error) {
@@ -241,7 +241,7 @@ func TestKafkaClusterConfiguredUnderTwoNamesGetsNoTopicsThroughTheSecondName(t *
 	}
 }
 
-func TestUnreachableKafkaGetsItsTopicsOnceItStartsToAnswer(t *testing.T) {
+func TestTopicsAreCreatedWhenAnUnreachableKafkaStartsToAnswer(t *testing.T) {
 	e := newEnv(t, fast)
 	dead := fake.NewAdmin()
 	dead.Unreachable = fmt.Errorf("%w: no broker at west:9092 answers", kafka.ErrUnreachable)

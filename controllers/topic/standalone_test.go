@@ -44,7 +44,7 @@ func TestStandaloneOperatorSelectsKafkaTopicsByLabelSelectorInsteadOfTheClusterL
 	}
 }
 
-func TestControllerIsReadyWhileItRuns(t *testing.T) {
+func TestReadinessCheckFailsBeforeTheControllerStartsAndAfterItStops(t *testing.T) {
 	e := newEnv(t)
 	if err := e.c.Running(); err == nil {
 		t.Error("it is ready before it runs")
@@ -60,7 +60,7 @@ func TestControllerIsReadyWhileItRuns(t *testing.T) {
 	}
 }
 
-func TestEventLogWritesEventsToTheLog(t *testing.T) {
+func TestStandaloneOperatorLogsTheObjectReasonAndMessageOfEvents(t *testing.T) {
 	var out bytes.Buffer
 	log, err := logging.New(options.Log{Level: "info", Format: options.LogFormatJSON}, &out)
 	if err != nil {

@@ -38,7 +38,7 @@ func TestTopicsAreStillReconciledWhenTwoKafkaResourcesReportTheSameClusterID(t *
 	}
 }
 
-func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameID(t *testing.T) {
+func TestSluiceConnectsOnlyToTheExternalClusterIfAKafkaHasItsClusterID(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.put(fake.Kafka("aaa"))
 	e.cluster("aaa-kafka-bootstrap.ns.svc:9092").ID = "same"
@@ -56,7 +56,7 @@ func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameID(t *testing.T) {
 	}
 }
 
-func TestKafkaThatAdvertisesAnAddressOutsideItsOwnPodsIsNotConnected(t *testing.T) {
+func TestSluiceRefusesToConnectWhenAKafkaAdvertisesAnAddressOutsideItsPods(t *testing.T) {
 	c, err := kafka.New(kafka.Config{BootstrapServers: []string{"victim.example:9092"}, Timeout: 3 * time.Second, Hosts: nowhere{}})
 	if err != nil {
 		t.Fatal(err)

@@ -48,9 +48,9 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 		case l == targetLoop || !l.index.Has(k):
 		case targetLoop == nil:
 			removingFinalizer = true
-			l.reconciler.Release(t)
+			l.reconciler.Release(t) // queues the removal of the finalizer
 		default:
-			l.reconciler.Forget(k)
+			l.reconciler.Forget(k) // drops the KafkaTopic from the loop, and leaves its finalizer for targetLoop
 			if l.id() != targetLoop.id() {
 				c.recordClusterChange(t, l, targetLoop)
 			}
@@ -58,14 +58,18 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	}
 	if targetLoop == nil {
 		c.unassigned[k] = t
-		c.missingKafkas.enqueueIfNeeded(t, !removingFinalizer)
+		// The KafkaTopic's Kafka may not exist. The handler then reports that in the status, or lets a deletion finish. It
+		// leaves the KafkaTopic alone while a loop is still removing the finalizer.
+		inNoLoop := !removingFinalizer
+		c.missingKafkaHandler.enqueueIfStuck(t, inNoLoop)
 		return
 	}
-	c.missingKafkas.forget(k)
+	c.missingKafkaHandler.forget(k)
 	delete(c.unassigned, k)
 	if !targetLoop.index.Has(k) && hasKafkaNotFoundCondition(t) {
-		// The label may have named another cluster before it named the missing Kafka, and the status may still describe
-		// the topic in that cluster.
+		// The status says that the label strimzi.io/cluster named a Kafka that did not exist. Before that, the label may have named
+		// yet another cluster: for example "east", then the typo "wset", and now "west". The status would then still describe the
+		// topic in "east". SetMoved keeps such a status from counting as proof that the KafkaTopic manages a topic in this cluster.
 		targetLoop.index.SetMoved(t)
 	}
 	targetLoop.reconciler.Observe(t, initial)
@@ -85,7 +89,7 @@ func (c *Controller) onTopicDeleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	defer c.mu.Unlock()
 	k, targetLoop := client.ObjectKeyFromObject(t), c.loopOf(t)
 	delete(c.unassigned, k)
-	c.missingKafkas.forget(k)
+	c.missingKafkaHandler.forget(k)
 	for _, l := range c.loops {
 		if l == targetLoop && !c.opts.UseFinalizers {
 			l.reconciler.Delete(t, unconfirmed)

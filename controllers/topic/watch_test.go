@@ -53,7 +53,7 @@ func TestKafkaTopicDeletionMissedByTheWatchIsVerifiedBeforeTheTopicIsDeleted(t *
 	}
 }
 
-func TestKafkaTopicDeletionSeenByTheWatchDeletesTheTopicWithoutAnAPIServerRead(t *testing.T) {
+func TestTopicIsDeletedWithoutAskingKubernetesAgainWhenTheWatchSawTheDeletion(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -112,7 +112,7 @@ func TestKafkaTopicsWithAnUnobservedGenerationAreReconciledFirstAtStartup(t *tes
 }
 
 // One of four workers is blocked in a Kafka call until all events have happened.
-func TestDeletingTwoKafkaTopicsDeletesTheirSharedTopicEvenIfAWorkerStalls(t *testing.T) {
+func TestSharedTopicIsDeletedWithBothKafkaTopicsEvenIfAKafkaCallHangs(t *testing.T) {
 	// "+" creates a resource, "-" deletes it.
 	for _, order := range []string{"+a +b -a -b", "+a +b -b -a", "+a -a +b -b", "+b +a -a -b", "+b +a -b -a", "+b -b +a -a"} {
 		for mode, change := range map[string]func(*Options){"finalizers": func(*Options) {}, "none": withoutFinalizers} {

@@ -35,7 +35,7 @@ const (
 	maxRetryDelay = time.Minute
 )
 
-// Controller has pods with outdated templated volumes restarted, while this operator pod is the leader.
+// Controller asks Strimzi to restart the pods whose templated volumes are outdated. It runs while this operator pod is the leader.
 type Controller struct {
 	clock        clock.Clock
 	config       *rest.Config
@@ -78,6 +78,8 @@ func (c *Controller) Start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("watching pods and StrimziPodSets: %w", err)
 	}
+	// podCache holds only the names, versions and a few labels of pods. labelled.NewReader reads the full pods from the API server,
+	// and uses podCache to tell when they have changed.
 	cached := clusterReader{
 		ownerReader: c.managerCache, podSetReader: podCache, podReader: labelled.NewReader(podCache, c.apiReader),
 		podSetGVK: podSetGVK,
@@ -111,6 +113,7 @@ func (c *Controller) Start(ctx context.Context) error {
 // waitForCRDs waits until the API server serves all kinds that the controller watches, and returns the served version of the
 // StrimziPodSet kind. ok is false if ctx ends first.
 func (c *Controller) waitForCRDs(ctx context.Context) (podSetGVK schema.GroupVersionKind, ok bool) {
+	// served.Wait polls the function until it returns no error, and served.Find fails while one of the CRDs is not installed.
 	ok = served.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
 		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet})
 		if err != nil {

@@ -11,27 +11,28 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
-// warningKey identifies a warning (a volumerestarts.Note) about the per-pod volumes of a resource, such as a Kafka or a
-// KafkaNodePool. The reconciler remembers under this key that it has recorded the warning's Event.
+// warningKey identifies a warning about the per-pod volumes of a resource, such as a Kafka or a KafkaNodePool. The reconciler
+// remembers under this key that it has recorded the warning's Event.
 type warningKey struct {
 	cluster clusterKey
 	// ownerUID is the UID of the resource that the warning is about.
 	ownerUID types.UID
-	// noteSubject tells apart the warnings that have the same resource and reason.
-	reason, noteSubject string
+	reason   string
+	// subject tells apart the warnings that have the same resource and reason. It is, for example, the name of a volume.
+	subject string
 }
 
 // recordEvents records an Event for each new warning of a cluster, and forgets the warnings that have stopped applying. A
-// warning with a delay (Note.After) is recorded only once it has applied for that long. recordEvents returns the time until the
+// warning with a delay (its field After) is recorded only once it has applied for that long. recordEvents returns the time until the
 // next delayed warning is due, or zero if there is none.
-func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
+func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster, warnings []volumerestarts.Note) (next time.Duration) {
 	stillApplies := map[warningKey]bool{}
-	for _, n := range notes {
+	for _, n := range warnings {
 		owner, ok := observed.Object(n.Owner).(client.Object)
 		if !ok {
 			continue
 		}
-		s := warningKey{cluster: k, ownerUID: owner.GetUID(), reason: n.Reason, noteSubject: n.Subject}
+		s := warningKey{cluster: k, ownerUID: owner.GetUID(), reason: n.Reason, subject: n.Subject}
 		stillApplies[s] = true
 		if _, known := r.warningSince[s]; !known {
 			r.warningSince[s] = r.clock.Now()
@@ -39,9 +40,11 @@ func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster
 		if wait := n.After - r.clock.Since(r.warningSince[s]); wait > 0 {
 			next = earliestDelay(next, wait)
 		} else if r.reportedWarnings.IsNew(s, n.Message) {
-			r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, n.Reason, "Compare", "%s", n.Message)
+			const eventAction = "Compare" // the warnings come from comparing the pods' volumes with the desired volumes
+			r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, n.Reason, eventAction, "%s", n.Message)
 		}
 	}
+	// Forget the warnings that have stopped applying, so that they are reported again if they recur.
 	r.reportedWarnings.EndFunc(func(s warningKey) bool { return s.cluster == k && !stillApplies[s] })
 	maps.DeleteFunc(r.warningSince, func(s warningKey, _ time.Time) bool { return s.cluster == k && !stillApplies[s] })
 	return next

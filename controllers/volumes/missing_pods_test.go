@@ -37,7 +37,7 @@ func (e *env) follow(t *testing.T) []time.Duration {
 	return nil
 }
 
-func TestStrimziIsPromptedFourTimesToCreateAMissingPod(t *testing.T) {
+func TestSluiceAsksStrimziAtMostFourTimesToCreateAMissingPod(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "creds-0"))...)
 	if times, want := e.follow(t), []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}; !slices.Equal(times, want) {
 		t.Errorf("reminded after %v, want %v", times, want)
@@ -54,12 +54,12 @@ func TestStrimziIsPromptedFourTimesToCreateAMissingPod(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.takeWrites()
-	if times := e.follow(t); len(times) != len(reminderTimes) {
+	if times := e.follow(t); len(times) != len(podCreationRetryTimes) {
 		t.Errorf("the next time it reminded after %v", times)
 	}
 }
 
-func TestStrimziPodSetIsNotPatchedForAMissingPodThatTheWebhookDoesNotBlock(t *testing.T) {
+func TestSluiceIgnoresAMissingPodWhenItsWebhookIsNotTheCause(t *testing.T) {
 	others := ready("c-brokers-1", "creds-1")
 	others.OwnerReferences = nil
 	withoutList := cluster(ready("c-brokers-0", "creds-0"))
@@ -74,7 +74,7 @@ func TestStrimziPodSetIsNotPatchedForAMissingPodThatTheWebhookDoesNotBlock(t *te
 	}
 }
 
-func TestWarningThatPodsNeedARestartForTemplatedVolumesIsDelayedByAMinute(t *testing.T) {
+func TestSluiceWaitsAMinuteBeforeWarningThatPodsNeedARestart(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	objects[2].(*apiv1.KafkaNodePool).Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{
 		{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "creds-{nodeId}"}},

@@ -95,16 +95,16 @@ func (g clusterReader) readPods(ctx context.Context, k clusterKey, observed *vol
 			return fmt.Errorf("reading StrimziPodSet %s/%s: %w", k.namespace, set.GetName(), err)
 		}
 		for j, entry := range entries {
-			name, pod, err := decodePodDefinition(entry)
+			name, desiredPod, err := decodePodDefinition(entry)
 			if err != nil {
 				ctrl.LoggerFrom(ctx).Info("Ignoring a pod whose entry in its StrimziPodSet cannot be read",
 					"podSet", set.GetName(), "index", j, "pod", name, "reason", err.Error())
 			}
-			p := volumerestarts.Pod{Name: name, Entry: pod, Set: set.GetName()}
+			p := volumerestarts.Pod{Name: name, Entry: desiredPod, Set: set.GetName()}
 			if existing := podsByName[name]; existing != nil && isOwnedByPodSet(existing, set) {
 				p.Live = existing
 			} else {
-				p.NameTaken = existing != nil
+				p.NameTaken = existing != nil // a pod that this StrimziPodSet does not own already has the name
 			}
 			observed.Pods = append(observed.Pods, p)
 		}

@@ -15,7 +15,7 @@ import (
 // staleWriteRetryDelay is the pause before another attempt if a write failed because its object had been changed or deleted.
 const staleWriteRetryDelay = time.Second
 
-// reconciler has Strimzi's pods restarted when their templated volumes, which Sluice's webhook fills in for each pod, are
+// reconciler asks Strimzi to restart a pod when its templated volumes, which Sluice's webhook fills in for each pod, are
 // outdated. It reconciles one Kafka, Kafka Connect or MirrorMaker 2 cluster at a time.
 type reconciler struct {
 	// cached reads from the informers' caches, and live reads from the API server.
@@ -24,17 +24,16 @@ type reconciler struct {
 	recorder         events.Recorder
 	reportedWarnings events.Once[warningKey]
 	clock            clock.PassiveClock
-	// warningSince has, for each warning (volumerestarts.Note), the time at which it first applied. Some warnings become Events
-	// only after a delay.
+	// warningSince has, for each warning, the time at which it first applied. Some warnings become Events only after a delay.
 	warningSince map[warningKey]time.Time
 	// missingPods has, for each missing pod, since when it has been missing and how often Strimzi was asked to create it.
-	missingPods map[missingPodKey]*reminderState
+	missingPods map[missingPodKey]*missingPodState
 }
 
 func newReconciler(cached, live clusterReader, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {
 	return &reconciler{
 		cached: cached, live: live, writer: writer, recorder: recorder, clock: c,
-		warningSince: map[warningKey]time.Time{}, missingPods: map[missingPodKey]*reminderState{},
+		warningSince: map[warningKey]time.Time{}, missingPods: map[missingPodKey]*missingPodState{},
 	}
 }
 
@@ -67,9 +66,9 @@ func (r *reconciler) Reconcile(ctx context.Context, k clusterKey) (ctrl.Result, 
 		}
 		return ctrl.Result{}, err
 	}
-	nextReminder, err := r.remindStrimzi(ctx, k, observed, decision.Missing)
+	nextPodCreationRetry, err := r.askStrimziToCreatePods(ctx, k, observed, decision.Missing)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{RequeueAfter: earliestDelay(nextWarning, nextReminder)}, nil
+	return ctrl.Result{RequeueAfter: earliestDelay(nextWarning, nextPodCreationRetry)}, nil
 }

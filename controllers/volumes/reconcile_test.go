@@ -138,7 +138,7 @@ func TestUnreadableNamespaceFailsTheReconciliation(t *testing.T) {
 	}
 }
 
-func TestInvalidPodSetEntryDoesNotHideOtherPods(t *testing.T) {
+func TestOtherPodsAreStillReadWhenAStrimziPodSetEntryIsInvalid(t *testing.T) {
 	objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 	set := objects[3].(*unstructured.Unstructured)
 	broken := entry("c-brokers-0")
@@ -156,7 +156,7 @@ func TestInvalidPodSetEntryDoesNotHideOtherPods(t *testing.T) {
 	}
 }
 
-func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
+func TestOutdatedVolumesAreDetectedInConnectAndMirrorMaker2Pods(t *testing.T) {
 	annotations := map[string]string{apiv1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`}
 	tests := map[string]struct {
 		component, kind, pod string
@@ -198,7 +198,7 @@ func TestConnectAndMirrorMaker2WorkerPodsAreReadLikeKafkaPods(t *testing.T) {
 }
 
 // The fields that the cache drops must not affect any decision.
-func TestCachedStrimziPodSetKeepsTheVolumesMountsAndRevisionOfItsPods(t *testing.T) {
+func TestStrippingAStrimziPodSetForTheCacheKeepsTheFieldsThatSluiceReads(t *testing.T) {
 	set := cluster()[3].(*unstructured.Unstructured)
 	whole, _, _ := unstructured.NestedSlice(set.Object, "spec", "pods")
 	if _, err := stripPodSet(set); err != nil {

@@ -13,7 +13,7 @@ import (
 
 // An earlier release has restarted c-brokers-0. Recognizing that the restart did not help needs all parts of its record: the
 // pod's name, its UID and the hash of the volumes.
-func TestVolumeRestartsAnnotationOfAnEarlierSluiceVersionPreventsASecondRestart(t *testing.T) {
+func TestPodIsNotRestartedAgainIfAnEarlierSluiceVersionRestartedIt(t *testing.T) {
 	restarted := ready("c-brokers-0", "old")
 	restarted.UID = "after-the-restart"
 	objects := cluster(restarted, ready("c-brokers-1", "old"))

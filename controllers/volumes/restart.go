@@ -27,18 +27,19 @@ func isStaleWrite(err error) bool { return apierrors.IsConflict(err) || apierror
 // as a KafkaNodePool. Without that annotation, a restart that does not fix the pod would be repeated forever.
 func (r *reconciler) apply(ctx context.Context, k clusterKey, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
 	log := ctrl.LoggerFrom(ctx)
-	for _, rec := range d.Records {
-		owner, ok := observed.Object(rec.Owner).(client.Object)
+	// Each update has the new value of one owner's annotation: the restarts of its pods that are in progress or did not help.
+	for _, update := range d.Records {
+		owner, ok := observed.Object(update.Owner).(client.Object)
 		if !ok {
 			continue
 		}
-		log.Info("Recording restarts", "owner", rec.Owner.Kind+"/"+rec.Owner.Name, "record", rec.Record.String())
+		log.Info("Recording restarts", "owner", update.Owner.Kind+"/"+update.Owner.Name, "record", update.Record.String())
 		var value any // null removes the annotation
-		if text := rec.Record.String(); text != "" {
+		if text := update.Record.String(); text != "" {
 			value = text
 		}
 		if err := r.annotate(ctx, owner, apiv1.AnnotationVolumeRestarts, value); err != nil {
-			return fmt.Errorf("recording restarts on %s %s/%s: %w", rec.Owner.Kind, k.namespace, rec.Owner.Name, err)
+			return fmt.Errorf("recording restarts on %s %s/%s: %w", update.Owner.Kind, k.namespace, update.Owner.Name, err)
 		}
 	}
 	if d.Action == volumerestarts.Wait {

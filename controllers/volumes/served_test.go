@@ -59,7 +59,7 @@ func TestControllerWaitsUntilAllRequiredCRDsAreInstalled(t *testing.T) {
 	})
 }
 
-func TestControllerCanBeStoppedWhileItWaitsForCRDs(t *testing.T) {
+func TestVolumesControllerCanBeStoppedWhileItWaitsForCRDs(t *testing.T) {
 	c := &Controller{
 		mapper: meta.NewDefaultRESTMapper(nil),
 		clock:  testingclock.NewFakeClock(time.Unix(0, 0)),

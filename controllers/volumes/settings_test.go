@@ -14,7 +14,7 @@ import (
 )
 
 // In this scene, only the second pod has outdated volumes. With another list of volumes, the first one is restarted first.
-func TestVolumeAndPauseAnnotationsDecideWhichPodIsRestartedForItsTemplatedVolumes(t *testing.T) {
+func TestPodRestartsFollowTheAnnotationsThatListVolumesOrPauseReconciliation(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.VolumesDrift, func(t *testing.T, c settings.Case) string {
 		k := kafkaC

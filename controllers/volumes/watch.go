@@ -52,6 +52,8 @@ func (c *Controller) newPodCache(podSetGVK schema.GroupVersionKind) (cache.Cache
 	if err != nil {
 		return nil, err
 	}
+	// labelled.Stub is the transform that reduces a pod to those fields. The package labelled caches objects that are selected by
+	// their labels.
 	return cache.New(c.config, cache.Options{
 		HTTPClient:  c.httpClient,
 		Scheme:      c.scheme,
@@ -65,6 +67,8 @@ func (c *Controller) newPodCache(podSetGVK schema.GroupVersionKind) (cache.Cache
 	})
 }
 
+// newInformer returns client-go's informer, except for pods. The informer for pods reads the initial list in pages and reduces
+// each page at once, because client-go's informer may hold all complete pods in memory before it transforms any of them.
 func newInformer(
 	listWatch toolscache.ListerWatcher, objectType runtime.Object, resync time.Duration, indexers toolscache.Indexers,
 ) toolscache.SharedIndexInformer {

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ReviewInterval is how often the broker config auto.create.topics.enable is checked. It has to be polled, because it can
-// change when a broker restarts, and nothing notifies Sluice of that.
+// ReviewInterval is how often Sluice checks the broker config auto.create.topics.enable; in this file, a "review" is that one
+// check. The config has to be polled, because it can change when a broker restarts, and nothing notifies Sluice of that.
 const ReviewInterval = 10 * time.Minute
 
 // autoCreateTopicsConfig makes Kafka create the topics that clients request.
@@ -26,8 +26,9 @@ type configWarning struct {
 	reason, message string
 }
 
-// ReviewBrokerOptions warns if the brokers have auto.create.topics.enable=true, which lets clients create topics independently
-// of KafkaTopics. It reads the config as soon as Kafka answers, and then regularly until ctx ends.
+// ReviewBrokerOptions checks a single broker config ("option"): it warns if the brokers have auto.create.topics.enable=true,
+// which lets clients create topics independently of KafkaTopics. It reads the config as soon as Kafka answers, and then
+// regularly until ctx ends. It does nothing if the check is disabled for the cluster (SkipReview).
 func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
 		return
@@ -57,9 +58,11 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 // checkAutoCreateTopics reads auto.create.topics.enable once. It returns a warning if the config is true, or if Sluice has no
 // permission to read it. An error means that the read should be retried.
 func (c *Connection) checkAutoCreateTopics(ctx context.Context) (configWarning, error) {
-	lease := c.Lease()
-	lease.Release() // released early, because it does no harm if a reconnect interrupts this call
-	configs, err := lease.Admin.BrokerOptions(ctx, []string{autoCreateTopicsConfig})
+	// Lease borrows the current Kafka clients, which keeps a reconnect from closing them. They are released before the call,
+	// because it does no harm if a reconnect interrupts this call.
+	borrowed := c.Lease()
+	borrowed.Release()
+	configs, err := borrowed.Admin.BrokerOptions(ctx, []string{autoCreateTopicsConfig})
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
 		return configWarning{}, nil // this hosted Kafka service hides broker configs, so retrying would not help
@@ -91,6 +94,7 @@ func (c *Connection) describeHowToSkipCheck() string {
 
 // reportConfigWarning records an Event for a new or changed warning. An empty warning means that an earlier problem is over.
 func (c *Connection) reportConfigWarning(ctx context.Context, warning configWarning) {
+	// A warning was reported earlier, and its cause is gone.
 	if warning.reason == "" && c.reportedEvents.Lasts(brokerConfigWarning) {
 		ctrl.LoggerFrom(ctx).Info("The brokers' options are fixed")
 	}

@@ -37,7 +37,7 @@ func (e *env) reviewing() (again func()) {
 	}
 }
 
-func TestAutomaticTopicCreationCausesOneWarning(t *testing.T) {
+func TestSluiceWarnsOnlyOnceWhenBrokersHaveTopicAutoCreationEnabled(t *testing.T) {
 	for name, test := range map[string]struct {
 		value string
 		want  int
@@ -113,7 +113,7 @@ func TestExternalClusterWithSkipClusterConfigReviewReadsNoBrokerConfigs(t *testi
 	}
 }
 
-func TestKafkaThatCannotDescribeBrokerConfigsCausesNoEventOrEarlyRetry(t *testing.T) {
+func TestAutoCreationCheckIsSkippedSilentlyWhenKafkaHidesBrokerConfigs(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
 	e.reviewing()

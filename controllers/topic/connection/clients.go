@@ -25,9 +25,9 @@ type Clients struct {
 // deletes no records.
 type Admin interface {
 	DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error)
-	// DescribeTopicConfigs returns at least the configs that are set on each topic and the configs that options names. If
-	// options is empty, it returns all configs.
-	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]kafka.TopicConfig, error)
+	// DescribeTopicConfigs returns at least the configs that are set on each topic and the configs in configNames. If
+	// configNames is empty, it returns all configs.
+	DescribeTopicConfigs(ctx context.Context, names []string, configNames ...string) (map[string]kafka.TopicConfig, error)
 	CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error)
 	CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
@@ -36,11 +36,13 @@ type Admin interface {
 	ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
 	DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) (map[string]error, error)
-	// Written reports whether any record was ever written to each topic. topics maps topic names to partition counts.
+	// Written reports whether each topic has been written to, that is, whether a record was ever produced to it. topics maps
+	// topic names to partition counts.
 	Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error)
 	// DescribeCluster returns the registered brokers.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
-	// BrokerOptions reads the effective configs of one broker, and omits the configs that this Kafka version does not have.
+	// BrokerOptions reads the named broker configs ("options") of one broker, with their effective values. It omits the configs
+	// that this Kafka version does not have.
 	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
 	// ClusterID returns Kafka's own ID of the cluster, with one request.
 	ClusterID(ctx context.Context) (string, error)
@@ -63,8 +65,9 @@ type Engine interface {
 	PollReplicas(ctx context.Context, sessions map[string]string) (map[string]replicationfactor.Progress, error)
 	// Withdraw cancels the replication factor change of a topic, as far as that is still possible.
 	Withdraw(topic string)
-	// Turn advances the changes in progress, and returns the time until it should be called again, or zero if nothing is left
-	// to do. If stop is true, Turn ends the changes that can be ended and removes their replication throttles.
+	// Turn runs one iteration of the engine: it advances the changes in progress by one step. It returns the time until it
+	// should be called again, or zero if nothing is left to do. If stop is true, Turn ends the changes that can be ended and
+	// removes their replication throttles.
 	Turn(ctx context.Context, stop bool) (time.Duration, error)
 	// Release gives up the engine's lock, which lets only one component at a time move replicas in the cluster.
 	Release()

@@ -23,8 +23,8 @@ type Cluster struct {
 	Namespaces []string
 	// BootstrapServers are host:port pairs.
 	BootstrapServers []string
-	// Unlabelled selects all KafkaTopics in the namespaces, whatever their label strimzi.io/cluster says. The controller's
-	// label selector still applies.
+	// Unlabelled is set if KafkaTopics need no label strimzi.io/cluster to belong to this cluster: all KafkaTopics in the
+	// namespaces are selected, whatever that label says. The controller's label selector still applies.
 	Unlabelled bool
 	// Kafka is the resource that describes the cluster; nil if there is none.
 	Kafka *types.NamespacedName
@@ -33,8 +33,9 @@ type Cluster struct {
 	// ListenerNamed is set if the Kafka resource names a listener in the annotation sluice.dev/topics-listener. Only such a
 	// listener may receive a password over an unencrypted connection.
 	ListenerNamed bool
-	// OwnCertificate is set if the Kafka resource is annotated for Sluice to run it, and names neither a listener nor
-	// credentials for its topics. The operator then authenticates with its own client certificate, if the brokers accept it.
+	// OwnCertificate is set if the operator authenticates with the operator's own client certificate, provided that the brokers
+	// accept it. It is set if Sluice runs the Kafka (sluice.dev/managed), and the Kafka has neither of the annotations
+	// sluice.dev/topics-listener and sluice.dev/topics-credentials.
 	OwnCertificate bool
 	// Security has the settings that are known without reading Secrets. The contents of the Secrets are added before dialing.
 	Security security.Config
@@ -45,15 +46,16 @@ type Cluster struct {
 	// Login, if set, is a function that loads the current TLS and SASL settings on each call. It is used instead of Security,
 	// CA and Credentials. Its errors contain no secrets.
 	Login func(ctx context.Context) (security.Config, error)
-	// NoEngine is a message for a cluster without an Engine, the component that changes replication factors. It tells the user
-	// why Sluice cannot change them and how to enable that; NoEngineExternal is an example. If it is empty, a general message
-	// is used.
+	// NoEngine is the message to show if the cluster has no Engine, the component that changes replication factors. It tells the
+	// user why Sluice cannot change them and how to enable that; NoEngineExternal is an example. An empty NoEngine selects a
+	// general message, and does not mean that there is an Engine: only Clients.Engine says that.
 	NoEngine string
 	// Alterable lists the topic configs that may be altered in this cluster. If it is nil, the operator-wide list applies.
 	Alterable *topicplan.Alterable
-	// SkipReview disables, for this cluster, the check that warns if the brokers have auto.create.topics.enable=true.
+	// SkipReview skips, for this cluster, the check of the broker configs, which warns if auto.create.topics.enable is true.
 	SkipReview bool
-	// Distinct declares that this is a separate Kafka cluster, even if another configured cluster has the same cluster ID.
+	// Distinct declares that this Kafka cluster is distinct from all other configured clusters, even if one of them reports the
+	// same cluster ID.
 	Distinct bool
 
 	// listeners are the listeners of the Kafka resource. They are kept until its Secret has been read and a listener can be

@@ -49,9 +49,10 @@ type Connection struct {
 	// ID is the result of Cluster.ID, not the cluster ID that Kafka reports.
 	ID string
 
-	pool   *Pool
-	owner  Owner
-	leases leaseTracker
+	pool  *Pool
+	owner Owner
+	// lender has the current Kafka clients, and keeps replaced clients open until the batches that use them have ended.
+	lender clientLender
 	outage outage
 	// connectedWith has the settings of the current clients. Only Check uses it.
 	connectedWith  Cluster
@@ -142,15 +143,24 @@ type BlockedError struct {
 // Error implements error.
 func (b *BlockedError) Error() string { return b.Message }
 
-// Reasons of Events about connections.
+// Reasons of Events about connections. The prefix "Topics" says that an Event is about the connection for managing topics.
 const (
-	ReasonTopicsListenerMissing      = "TopicsListenerMissing"
-	ReasonTopicsCredentialsMissing   = "TopicsCredentialsMissing"
+	// ReasonTopicsListenerMissing means that the Kafka has no listener that Sluice can use to manage topics.
+	ReasonTopicsListenerMissing = "TopicsListenerMissing"
+	// ReasonTopicsCredentialsMissing means that the Secret with the credentials is not named or does not exist.
+	ReasonTopicsCredentialsMissing = "TopicsCredentialsMissing"
+	// ReasonTopicsCredentialsForbidden means that the operator has no permission to read the Secret.
 	ReasonTopicsCredentialsForbidden = "TopicsCredentialsForbidden"
-	ReasonTopicsCredentialsInvalid   = "TopicsCredentialsInvalid"
-	ReasonTopicsSettingsInvalid      = "TopicsSettingsInvalid"
-	ReasonSameKafkaClusterTwice      = "SameKafkaClusterTwice"
-	ReasonTopicsAddressForeign       = "TopicsAddressForeign"
-	ReasonTopicsAwaitKafka           = "TopicsAwaitKafka"
-	ReasonTopicsCredentialsChanged   = "TopicsCredentialsChanged"
+	// ReasonTopicsCredentialsInvalid means that the credentials or the CA cannot be read, or must not be used.
+	ReasonTopicsCredentialsInvalid = "TopicsCredentialsInvalid"
+	// ReasonTopicsSettingsInvalid means that no Kafka client can be created from the cluster's settings.
+	ReasonTopicsSettingsInvalid = "TopicsSettingsInvalid"
+	// ReasonSameKafkaClusterTwice means that two configured clusters report the same cluster ID.
+	ReasonSameKafkaClusterTwice = "SameKafkaClusterTwice"
+	// ReasonTopicsAddressForeign means that a Kafka advertises an address that does not belong to that Kafka's pods.
+	ReasonTopicsAddressForeign = "TopicsAddressForeign"
+	// ReasonTopicsAwaitKafka means that the Kafka's status does not have the address of the listener yet.
+	ReasonTopicsAwaitKafka = "TopicsAwaitKafka"
+	// ReasonTopicsCredentialsChanged means that Sluice has reconnected with new settings or credentials.
+	ReasonTopicsCredentialsChanged = "TopicsCredentialsChanged"
 )

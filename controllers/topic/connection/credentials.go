@@ -21,6 +21,7 @@ const secretPollInterval = time.Minute
 // withSecrets reads the Secrets that a cluster refers to, and returns the cluster with their credentials and CA in its security
 // settings.
 func withSecrets(ctx context.Context, apiReader client.Reader, cluster Cluster) (Cluster, error) {
+	// Login is an optional function that loads the TLS and SASL settings. If it is set, it replaces the Secrets.
 	if cluster.Login != nil {
 		return cluster.withLoadedSecurity(ctx)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-func TestUnsafeSASLCredentialsAreRefusedForAKafkaResource(t *testing.T) {
+func TestUserSecretCannotUseTheOperatorIAMRoleOAuthOrUnencryptedPasswords(t *testing.T) {
 	for name, test := range map[string]struct {
 		secret map[string]string
 		named  bool

@@ -12,8 +12,12 @@ const (
 	ReasonBadCredentials = ReasonTopicsCredentialsInvalid
 	// Deprecated: Use ReasonTopicsSettingsInvalid.
 	ReasonBadSettings = ReasonTopicsSettingsInvalid
+	// ReasonSameKafka means that two configured clusters report the same cluster ID.
+	//
 	// Deprecated: Use ReasonSameKafkaClusterTwice.
 	ReasonSameKafka = ReasonSameKafkaClusterTwice
+	// ReasonForeignAddress means that a Kafka advertises an address that does not belong to that Kafka's pods.
+	//
 	// Deprecated: Use ReasonTopicsAddressForeign.
 	ReasonForeignAddress = ReasonTopicsAddressForeign
 	// Deprecated: Use ReasonTopicsAwaitKafka.

@@ -6,9 +6,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// foreignAddressError returns the error for a Kafka resource whose brokers advertise an address outside its own pods. Sluice
-// refuses to connect, because anyone who can edit the resource could otherwise direct the operator to another tenant's Kafka.
-func foreignAddressError(cluster string, address string) *BlockedError {
+// addressOutsideClusterError returns the error for a Kafka resource whose brokers advertise an address that does not belong to
+// that Kafka's pods. Sluice refuses to connect, because anyone who can edit the resource could otherwise direct the operator to
+// another tenant's Kafka.
+func addressOutsideClusterError(cluster string, address string) *BlockedError {
 	return &BlockedError{Reason: ReasonTopicsAddressForeign, Message: fmt.Sprintf(
 		"the Kafka cluster %s gives its address as %s, and for a Kafka resource Sluice connects only to its own pods, in its own namespace: "+
 			"name a listener of type internal in the annotation %s, without other advertised hosts, or have an administrator add the cluster to the chart's value externalClusters",

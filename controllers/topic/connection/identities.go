@@ -47,7 +47,7 @@ func (x *clusterIDRegistry) register(c *Connection, id string, clients Clients) 
 			other.Disconnect(sameClusterError(other, c, id))
 			other.Recheck()
 		}
-		if other.hasActiveLeases() {
+		if other.hasBatchInProgress() {
 			stillInUse = other
 		}
 	}

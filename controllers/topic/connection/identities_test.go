@@ -48,7 +48,7 @@ func TestOnlyOneOfTwoConnectionsToTheSameKafkaClusterIsUsed(t *testing.T) {
 	}
 }
 
-func TestTwoClustersWithTheSameIDAreBothConnectedOnlyIfOneSetsDistinctCluster(t *testing.T) {
+func TestDuplicateClusterIDIsAllowedOnlyIfOneClusterIsDeclaredDistinct(t *testing.T) {
 	for _, distinct := range []string{"", "east", "west"} {
 		e := newEnv(t, func(c *Cluster) { c.Distinct = c.Name == distinct })
 		e.westKafka.ID = e.kafka.ID

@@ -18,16 +18,18 @@ import (
 func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
-	// If the Kafka leaves reassignments to another tool, such as Cruise Control, keep the message that explains why Sluice
-	// cannot change replication factors.
+	// If the Kafka leaves reassignments to another tool, such as Cruise Control, Sluice's own reassignment engine is not used.
+	// NoEngine then has the message that explains why Sluice cannot change replication factors.
 	if blocker := moves.PolicyOf(k).Blocker(moves.ReplicationFactor); blocker.Cause == moves.OtherEngine {
 		cluster.NoEngine = blocker.Message
 	}
 	if secret := k.Annotations[apiv1.AnnotationTopicsCredentials]; secret != "" {
 		cluster.Credentials = &client.ObjectKey{Namespace: k.Namespace, Name: secret}
 	}
+	// ListenerNamed records whether the user chose the listener, instead of leaving the choice to Sluice.
 	cluster.ListenerNamed = k.Annotations[apiv1.AnnotationTopicsListener] != ""
-	// HandedOver means that the Kafka is annotated for Sluice to run it.
+	// If Sluice runs the Kafka (HandedOver), and the user chose neither a listener nor credentials, the operator authenticates
+	// with the operator's own client certificate.
 	cluster.OwnCertificate = k.HandedOver() && !cluster.ListenerNamed && cluster.Credentials == nil
 	listeners := adminlistener.Of(k)
 	if cluster.Credentials != nil {

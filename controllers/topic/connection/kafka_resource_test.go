@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestClusterOfDerivesConnectionSettingsFromAKafka(t *testing.T) {
+func TestConnectionSettingsAreDerivedFromTheKafkaResource(t *testing.T) {
 	second := apiv1.KafkaListener{Name: "tls", Port: 9093, Type: apiv1.ListenerInternal, TLS: true}
 	secondStatus := apiv1.ListenerStatus{Name: "tls", BootstrapServers: "a:9093,b:9093", Certificates: []string{"one", "two"}}
 	addSecond := func(k *apiv1.Kafka) {

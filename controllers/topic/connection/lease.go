@@ -7,10 +7,11 @@ import (
 
 var errClosed = errors.New("the topics of the Kafka cluster are no longer managed")
 
-// leaseTracker has the current Kafka clients of a connection, and counts their borrowers. Each batch of KafkaTopics borrows the
-// clients as a Lease, so that a reconnect does not close them in the middle of the batch.
-type leaseTracker struct {
-	mu      sync.Mutex
+// clientLender has the current Kafka clients of a connection, and counts their borrowers. Each batch of KafkaTopics borrows the
+// clients, so that a reconnect does not close them in the middle of the batch.
+type clientLender struct {
+	mu sync.Mutex
+	// current has the clients to lend out, or is nil. The type Lease is unrelated to the Kubernetes Lease.
 	current *Lease
 	// disconnectCause is the reason why there are no clients.
 	disconnectCause error
@@ -22,7 +23,7 @@ type leaseTracker struct {
 // replaced the clients, they are closed when their last borrower releases them.
 type Lease struct {
 	Clients
-	tracker   *leaseTracker
+	lender    *clientLender
 	borrowers int
 	replaced  bool
 }
@@ -30,12 +31,12 @@ type Lease struct {
 // Lease lends out the current clients, which the caller must release. Without a connection, it returns clients whose calls all
 // fail.
 func (c *Connection) Lease() *Lease {
-	l := &c.leases
+	l := &c.lender
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lease := l.current
 	if lease == nil {
-		lease = &Lease{Clients: Clients{Admin: disconnectedAdmin{cause: l.disconnectCause}}, tracker: l}
+		lease = &Lease{Clients: Clients{Admin: disconnectedAdmin{cause: l.disconnectCause}}, lender: l}
 	}
 	lease.borrowers++
 	l.activeBorrowers++
@@ -44,10 +45,10 @@ func (c *Connection) Lease() *Lease {
 
 // Release ends the caller's use of the clients.
 func (l *Lease) Release() {
-	l.tracker.mu.Lock()
-	defer l.tracker.mu.Unlock()
+	l.lender.mu.Lock()
+	defer l.lender.mu.Unlock()
 	l.borrowers--
-	l.tracker.activeBorrowers--
+	l.lender.activeBorrowers--
 	l.closeIfReplacedAndUnused()
 }
 
@@ -59,13 +60,13 @@ func (l *Lease) closeIfReplacedAndUnused() {
 
 // Use replaces the clients. Batches in progress keep the previous clients.
 func (c *Connection) Use(clients Clients) {
-	c.leases.replaceClients(&Lease{Clients: clients, tracker: &c.leases}, nil)
+	c.lender.replaceClients(&Lease{Clients: clients, lender: &c.lender}, nil)
 }
 
 // Disconnect removes the clients, so that the calls of later batches fail with an error that names cause.
-func (c *Connection) Disconnect(cause error) { c.leases.replaceClients(nil, cause) }
+func (c *Connection) Disconnect(cause error) { c.lender.replaceClients(nil, cause) }
 
-func (l *leaseTracker) replaceClients(next *Lease, cause error) {
+func (l *clientLender) replaceClients(next *Lease, cause error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if old := l.current; old != nil {
@@ -77,21 +78,21 @@ func (l *leaseTracker) replaceClients(next *Lease, cause error) {
 
 // Connected reports whether the connection has clients. It does not check that Kafka is reachable.
 func (c *Connection) Connected() bool {
-	c.leases.mu.Lock()
-	defer c.leases.mu.Unlock()
-	return c.leases.current != nil
+	c.lender.mu.Lock()
+	defer c.lender.mu.Unlock()
+	return c.lender.current != nil
 }
 
-// hasActiveLeases reports whether a batch is in progress.
-func (c *Connection) hasActiveLeases() bool {
-	c.leases.mu.Lock()
-	defer c.leases.mu.Unlock()
-	return c.leases.activeBorrowers > 0
+// hasBatchInProgress reports whether a batch has borrowed clients and not released them yet.
+func (c *Connection) hasBatchInProgress() bool {
+	c.lender.mu.Lock()
+	defer c.lender.mu.Unlock()
+	return c.lender.activeBorrowers > 0
 }
 
-// disconnectBlocker returns the cause of the disconnection if it is a BlockedError, such as a missing Secret.
-func (c *Connection) disconnectBlocker() (*BlockedError, bool) {
-	c.leases.mu.Lock()
-	defer c.leases.mu.Unlock()
-	return errors.AsType[*BlockedError](c.leases.disconnectCause)
+// problemThatPreventsConnecting returns the cause of the disconnection if it is a BlockedError, such as a missing Secret.
+func (c *Connection) problemThatPreventsConnecting() (*BlockedError, bool) {
+	c.lender.mu.Lock()
+	defer c.lender.mu.Unlock()
+	return errors.AsType[*BlockedError](c.lender.disconnectCause)
 }

@@ -14,12 +14,13 @@ func (c Cluster) withListener(listeners adminlistener.Listeners, authentication 
 	listener, problem := listeners.Choose(authentication)
 	if problem != nil {
 		blocker := &BlockedError{Message: problem.Message}
+		// The prefix "Topics" in these Event reasons refers to the connection with which Sluice manages topics.
 		switch problem.Cause {
-		case adminlistener.NoListener:
+		case adminlistener.NoListener: // no listener is suitable for that connection
 			blocker.Reason = ReasonTopicsListenerMissing
 		case adminlistener.NoCredentials:
 			blocker.Reason = ReasonTopicsCredentialsMissing
-		case adminlistener.NoAddress:
+		case adminlistener.NoAddress: // the Kafka's status does not have the listener's address yet
 			blocker.Reason, blocker.Temporary = ReasonTopicsAwaitKafka, true
 		}
 		return c, blocker

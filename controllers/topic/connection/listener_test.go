@@ -56,7 +56,7 @@ func TestSCRAMCredentialsInTheSecretSelectTheSCRAMListener(t *testing.T) {
 	}
 }
 
-func TestASecretThatNoListenerAcceptsIsReportedWithoutDialling(t *testing.T) {
+func TestSluiceWarnsWithoutConnectingWhenNoListenerAcceptsTheCredentials(t *testing.T) {
 	e := newEnv(t)
 	e.CreateObject(scramSecret())
 	cluster, blocker := ClusterOf(securedKafka("tls"))

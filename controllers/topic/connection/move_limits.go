@@ -22,6 +22,8 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 	return func(ctx context.Context) (replicationfactor.Limits, error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 		defer cancel()
+		// A Policy has the Kubernetes objects that say whether and where replicas may be moved. It starts empty, and is filled with
+		// the Kafka, and then with the objects that show which brokers are cordoned or being emptied.
 		policy := moves.PolicyOf(&apiv1.Kafka{})
 		err := live.Get(ctx, kafka, policy.Kafka)
 		if err == nil {

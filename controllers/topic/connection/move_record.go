@@ -22,10 +22,9 @@ const (
 	stateKey, clusterKey = "copying", "cluster"
 )
 
-// configMapStore is a replicationfactor.Store that is backed by a ConfigMap. The Engine, which changes replication factors,
-// saves its reassignments in progress there, so that they survive a restart. The ConfigMap is in the operator's own namespace,
-// because anyone who can write to it could make Sluice move replicas, and because an external cluster has no namespace of its
-// own.
+// configMapStore is a replicationfactor.Store that is backed by a ConfigMap. While Sluice changes replication factors, it saves
+// the reassignments in progress there, so that they survive a restart. The ConfigMap is in the operator's own namespace, because
+// anyone who can write to it could make Sluice move replicas, and because an external cluster has no namespace of its own.
 type configMapStore struct {
 	apiReader client.Reader
 	writer    client.Client
@@ -33,8 +32,8 @@ type configMapStore struct {
 	cluster   string
 }
 
-// MoveRecord returns the store in which a cluster's Engine saves its reassignments in progress. The ConfigMap behind the store
-// exists only while replicas are being copied.
+// MoveRecord returns the store for a cluster's record of replica moves: the reassignments that are in progress to change
+// replication factors. The ConfigMap behind the store exists only while replicas are being copied.
 func MoveRecord(live client.Reader, writer client.Client, namespace string, cluster Cluster) replicationfactor.Store {
 	// The name of a cluster is hashed, because it may not be a valid name for a ConfigMap.
 	sum := sha256.Sum256([]byte(cluster.ID()))

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func TestEachClusterHasItsOwnConfigMapOnlyWhileReassignmentStateIsSaved(t *testing.T) {
+func TestReassignmentConfigMapExistsOnlyWhileThereIsStateToSave(t *testing.T) {
 	e := newEnv(t)
 	first, other := MoveRecord(e.Client, e.Client, "sluice", Cluster{Name: "East_1"}), MoveRecord(e.Client, e.Client, "sluice", Cluster{Name: "east"})
 	for _, data := range [][]byte{nil, []byte("a"), []byte("b"), nil, nil, []byte("c")} {

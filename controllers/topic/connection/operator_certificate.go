@@ -15,6 +15,8 @@ import (
 // the brokers use TLS is read from their pods.
 func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
 	cluster, blocker := c.Cluster()
+	// OwnCertificate means that the operator may use the operator's client certificate for this cluster. c.pool is the pool of all
+	// Kafka connections, and its field Live reads from the API server without a cache.
 	if cluster.OwnCertificate && c.pool.RunsClusters {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 		defer cancel()
@@ -27,8 +29,11 @@ func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
 			// The pods cannot be read, or none exists at the moment. The existing connection keeps its settings.
 			return c.connectedWith, nil
 		case err != nil && (blocker == nil || !blocker.Temporary):
-			// For example, a new cluster has no pods yet. This error is returned even if no listener is suitable (blocker),
-			// because no listener is needed if the brokers turn out to use TLS.
+			// It is unknown whether the brokers use TLS, for example because a new cluster has no pods yet. blocker is the problem with
+			// the Kafka's listeners, if there is one:
+			//   - Without a blocker, err is the only problem.
+			//   - A permanent blocker, such as a missing listener, is not reported yet, because brokers with TLS need no listener.
+			//   - A temporary blocker means that the Kafka's status has no address yet. It skips this case, and is returned below.
 			return cluster, err
 		}
 	}

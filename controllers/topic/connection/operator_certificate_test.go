@@ -27,7 +27,7 @@ const (
 	listenerAddress = "k-kafka-bootstrap.ns.svc:9092"
 )
 
-func TestClusterRunBySluiceIsDialedAtTheOperatorCertificateAddressOnlyIfBrokersUseTLS(t *testing.T) {
+func TestOperatorBypassesTheConfiguredListenersOnlyIfItsOwnBrokersUseTLS(t *testing.T) {
 	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
 	noListener := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
 	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.PortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}

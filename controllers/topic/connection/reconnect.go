@@ -91,8 +91,8 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	}
 	c.connectedWith = cluster
 	c.reportedEvents.End(connectionBlocked)
-	c.Answered(ctx)
-	c.owner.Connected()
+	c.Answered(ctx)     // records that Kafka has answered, which ends an outage
+	c.owner.Connected() // notifies the reconcile loop of the new connection
 	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers,
 		"clusterID", id, "reconnected", wasConnected)
 	if wasConnected && !unchanged {
@@ -117,10 +117,11 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 		return id, nil
 	}
 	clients.Admin.Close()
+	// The client refuses to connect to an address that does not belong to the pods of the Kafka resource.
 	if addressErr, ok := errors.AsType[*transport.AddressError](err); ok && errors.Is(err, kafka.ErrForeignAddress) {
-		foreign := foreignAddressError(c.ID, addressErr.Address)
-		c.Disconnect(foreign)
-		return "", foreign
+		refusal := addressOutsideClusterError(c.ID, addressErr.Address)
+		c.Disconnect(refusal)
+		return "", refusal
 	}
 	return "", err
 }
@@ -129,9 +130,11 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 // or another cluster has taken its address. It returns false if Kafka does not answer, because outages are detected when topics
 // are reconciled.
 func (c *Connection) reachesAnotherCluster(ctx context.Context) bool {
-	lease := c.Lease()
-	lease.Release() // released early, because it does no harm if a reconnect interrupts this call
-	id, err := lease.Admin.ClusterID(ctx)
+	// Lease borrows the current Kafka clients, which keeps a reconnect from closing them. They are released before the call,
+	// because it does no harm if a reconnect interrupts this call.
+	borrowed := c.Lease()
+	borrowed.Release()
+	id, err := borrowed.Admin.ClusterID(ctx)
 	return err == nil && id != c.pool.clusterIDs.lastClusterID(c) || errors.Is(err, kafka.ErrForeignAddress)
 }
 

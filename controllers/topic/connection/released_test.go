@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestReplicaMoveConfigMapWrittenByAnEarlierSluiceVersionIsLoaded(t *testing.T) {
+func TestSluiceLoadsReassignmentsThatAnEarlierVersionSavedInAConfigMap(t *testing.T) {
 	c := fake.NewClientBuilder().WithObjects(stored.Objects[corev1.ConfigMap](t, stored.Second, "copying-configmap.jsonl")[0]).Build()
 	of := Cluster{Name: "my-cluster", Kafka: &types.NamespacedName{Namespace: "kafka", Name: "my-cluster"}}
 	got, err := MoveRecord(c, c, "sluice", of).Load(t.Context())

@@ -69,7 +69,7 @@ func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
 // UnreachableAfter, it is reported with one Event.
 func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration {
 	// A blocking problem, such as a missing Secret, has already been reported with its own Event.
-	_, blocked := c.disconnectBlocker()
+	_, blocked := c.problemThatPreventsConnecting()
 	o := &c.outage
 	o.mu.Lock()
 	now := c.pool.Clock.Now()
@@ -102,7 +102,7 @@ func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration 
 
 // UnreachableMessage explains why the topics are not being reconciled. The text stays the same throughout an outage.
 func (c *Connection) UnreachableMessage() string {
-	if blocker, ok := c.disconnectBlocker(); ok {
+	if blocker, ok := c.problemThatPreventsConnecting(); ok {
 		return fmt.Sprintf("the topics of the Kafka cluster %s are not reconciled: %s", c.ID, blocker.Message)
 	}
 	addresses := ""

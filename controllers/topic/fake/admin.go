@@ -1,5 +1,6 @@
 // Package fake provides a fake Kafka cluster for tests of the topic controller. It answers like the real client, records every
-// call, and fails on demand. kafkatest.ImitationContract checks that it behaves like real brokers.
+// call, and fails on demand. A test suite that is shared with real brokers (kafkatest.ImitationContract) checks that the fake
+// behaves as they do.
 package fake
 
 import (
@@ -27,6 +28,10 @@ type Topic struct {
 }
 
 // Admin is the fake Kafka cluster. It implements the topic controller's connection.Admin. Its fields may be set between calls.
+//
+// In the names of its fields and methods, "option" means config. Broker configs are set and read in two ways:
+//   - For all brokers, SetBrokerOption sets a config, and the method BrokerOptions reads it.
+//   - For single brokers, the field OptionsOfBroker has overrides, and the method OptionsOfBrokers reads each broker's configs.
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
@@ -59,8 +64,8 @@ type Admin struct {
 	HidesDefaults bool
 	// Normalise changes each config value before it is stored, to simulate a Kafka service that alters values.
 	Normalise func(option, value string) string
-	// OwnOptions names vendor-specific topic configs that the cluster accepts, with any value, in addition to those of Apache
-	// Kafka.
+	// OwnOptions names the Kafka vendor's own topic configs, which Apache Kafka does not have. The cluster accepts them with any
+	// value.
 	OwnOptions []string
 	// Brokers is the number of registered brokers, three by default. A new topic cannot have more replicas.
 	Brokers int
@@ -77,8 +82,8 @@ type Admin struct {
 	NextClusterIDErr error
 	// BeforeCall is called with each call before it is answered.
 	BeforeCall func(call string, names []string)
-	// brokerConfigs are the configs that all brokers have; SetBrokerOption sets one.
-	brokerConfigs map[string]string
+	// clusterWideConfigs are the configs that all brokers have; SetBrokerOption sets one.
+	clusterWideConfigs map[string]string
 }
 
 // clusterCount counts the clusters, so that each gets its own ID.
@@ -88,7 +93,7 @@ var clusterCount atomic.Int64
 func NewAdmin() *Admin {
 	a := &Admin{
 		topics: map[string]Topic{}, ID: fmt.Sprintf("kafka-%d", clusterCount.Add(1)),
-		brokerConfigs: map[string]string{"auto.create.topics.enable": "false", TieredStorage: "true"},
+		clusterWideConfigs: map[string]string{"auto.create.topics.enable": "false", TieredStorage: "true"},
 	}
 	a.Reset()
 	return a
@@ -170,14 +175,14 @@ func (a *Admin) visibleTopics() map[string]Topic {
 func (a *Admin) SetBrokerOption(name, value string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.brokerConfigs[name] = value
+	a.clusterWideConfigs[name] = value
 }
 
 // RemoveBrokerOption restores the default of a config of all brokers.
 func (a *Admin) RemoveBrokerOption(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	delete(a.brokerConfigs, name)
+	delete(a.clusterWideConfigs, name)
 }
 
 // ClusterID implements the controller's Admin.

@@ -34,7 +34,7 @@ func TestFakeKafkaMeetsTheContractOfRealBrokers(t *testing.T) {
 	}
 }
 
-func TestFakeKafkaDescribesStaleTopicsBetweenFallBehindAndCatchUp(t *testing.T) {
+func TestFakeKafkaReturnsStaleTopicsWhileItsMetadataIsBehind(t *testing.T) {
 	ctx, admin := t.Context(), fake.NewAdmin()
 	admin.SetTopic("changed", fake.Topic{Partitions: 1, Replicas: 1})
 	admin.SetTopic("deleted", fake.Topic{Partitions: 1, Replicas: 1})

@@ -21,10 +21,10 @@ const (
 	CreatePartitions = "CreatePartitions"
 	AlterConfigs     = "AlterTopicConfigs"
 	DeleteTopics     = "DeleteTopics"
-	BrokerOptions    = "BrokerOptions"
+	BrokerOptions    = "BrokerOptions" // reads broker configs
 	DescribeCluster  = "DescribeCluster"
 	Reassignments    = "Reassignments"
-	Written          = "Written"
+	Written          = "Written" // asks whether topics were ever written to
 
 	// These two calls have no entries of their own in TopicErrs. They fail with the entries for CreatePartitions and
 	// AlterConfigs.
@@ -48,6 +48,7 @@ func (a *Admin) DescribeTopics(ctx context.Context, names []string) (map[string]
 	answer := map[string]kafka.TopicDescription{}
 	for _, name := range names {
 		t, ok := a.visibleTopics()[name]
+		// A test can put a description in Shown, which is then returned instead of the topic's real state.
 		override, overridden := a.Shown[name]
 		switch {
 		case a.topicErr(DescribeTopics, name) != nil:
@@ -97,6 +98,7 @@ func (a *Admin) DescribeTopicConfigs(
 			continue
 		}
 		config := t.Config
+		// A test can put configs in ShownConfigs, which are then returned instead of the topic's real configs.
 		if override, ok := a.ShownConfigs[name]; ok {
 			config = override
 		}
@@ -113,6 +115,7 @@ func (a *Admin) DescribeCluster(ctx context.Context) (observed.Registration, err
 	if err != nil {
 		return observed.Registration{}, err
 	}
+	// OnlyRunning simulates Kafka 3, which lists only the running brokers.
 	r := observed.Registration{ClusterID: a.ID, OnlyRunning: a.OnlyRunning}
 	for id := range a.Brokers {
 		r.Brokers = append(r.Brokers, observed.Broker{ID: int32(id)})
@@ -120,7 +123,7 @@ func (a *Admin) DescribeCluster(ctx context.Context) (observed.Registration, err
 	return r, nil
 }
 
-// BrokerOptions implements the controller's Admin. It returns the named broker configs, if they are set for all brokers.
+// BrokerOptions implements the controller's Admin. It returns the named broker configs ("options") that are set for all brokers.
 func (a *Admin) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	var noInjectedErr error
 	err := a.lockAndRecordCall(ctx, BrokerOptions, names, &noInjectedErr)
@@ -130,15 +133,16 @@ func (a *Admin) BrokerOptions(ctx context.Context, names []string) (map[string]s
 	}
 	answer := map[string]string{}
 	for _, name := range names {
-		if value, ok := a.brokerConfigs[name]; ok {
+		if value, ok := a.clusterWideConfigs[name]; ok {
 			answer[name] = value
 		}
 	}
 	return answer, nil
 }
 
-// OptionsOfBrokers implements loss.DefaultsReader. It returns the named broker configs of each broker. Like Kafka, it returns
-// the default of a config that is not set.
+// OptionsOfBrokers implements loss.DefaultsReader. Unlike BrokerOptions, it returns the named configs separately for each broker,
+// and includes the overrides that a test has put in the field OptionsOfBroker. Like Kafka, it returns the default of a config
+// that is not set.
 func (a *Admin) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
 	explicit, err := a.BrokerOptions(ctx, names)
 	if err != nil {

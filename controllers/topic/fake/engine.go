@@ -28,10 +28,10 @@ type Engine struct {
 	// Progress is what PollReplicas returns, by session ID. A session is the set of changes that one call of ChangeReplicas
 	// started. A session without an entry is reported as unknown.
 	Progress map[string]replicationfactor.Progress
-	// Withdrawn are the topics of all calls of Withdraw.
+	// Withdrawn lists the topics whose replication factor changes were canceled with Withdraw.
 	Withdrawn []string
-	// Left is the number of calls of Turn that remain until the simulated reassignments are done. The controller calls Turn
-	// repeatedly to advance them.
+	// Left is the number of iterations that are left until the simulated reassignments are done. The controller runs one iteration
+	// with each call of the method Turn.
 	Left int
 	// NextTurnErr makes the next call of Turn fail, and is then cleared.
 	NextTurnErr  error
@@ -84,14 +84,16 @@ func (e *Engine) PollReplicas(_ context.Context, sessions map[string]string) (ma
 	return answer, nil
 }
 
-// Withdraw implements the controller's Engine.
+// Withdraw implements the controller's Engine. A real engine cancels the topic's replication factor change; the fake only
+// records the topic.
 func (e *Engine) Withdraw(topic string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.Withdrawn = append(e.Withdrawn, topic)
 }
 
-// Turn implements the controller's Engine.
+// Turn implements the controller's Engine. It runs one iteration of the simulated reassignments, and returns the time until the
+// next iteration, or zero if they are done.
 func (e *Engine) Turn(_ context.Context, stop bool) (time.Duration, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -106,21 +108,22 @@ func (e *Engine) Turn(_ context.Context, stop bool) (time.Duration, error) {
 	return 0, nil
 }
 
-// Release implements the controller's Engine.
+// Release implements the controller's Engine. A real engine gives up its lock on moving replicas in the cluster; the fake only
+// counts the call.
 func (e *Engine) Release() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.releaseCount++
 }
 
-// Turns returns the stop argument of each call of Turn, and the number of calls of Release.
-func (e *Engine) Turns() (stops []bool, released int) {
+// Turns returns two records of the calls so far: the stop argument of each call of Turn, and the number of calls of Release.
+func (e *Engine) Turns() (stopArgs []bool, releaseCalls int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.turnStopArgs), e.releaseCount
 }
 
-// SetLeft sets Left, the number of calls of Turn until the work is done.
+// SetLeft sets how many iterations (calls of Turn) are left until the simulated reassignments are done.
 func (e *Engine) SetLeft(n int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

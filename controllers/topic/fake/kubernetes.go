@@ -26,6 +26,8 @@ import (
 type Kubernetes struct {
 	T      testing.TB
 	Client client.WithWatch
+	// Schema simulates the installed KafkaTopic CRD. Like a real API server, the fake prunes the optional status fields that the
+	// CRD lacks.
 	Schema *Schema
 	// Changed, if set, is called after Create, Change and Delete, so that a test can pass the change to the controller in place
 	// of a watch.
@@ -46,7 +48,7 @@ type Kubernetes struct {
 	Reads int
 }
 
-// NewKubernetes returns an empty fake API server whose schema has all status fields.
+// NewKubernetes returns an empty fake API server whose KafkaTopic CRD has both optional status fields, partitions and replicas.
 func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	k := &Kubernetes{T: t, Schema: &Schema{Fields: []string{"partitions", "replicas"}}}

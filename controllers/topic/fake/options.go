@@ -58,6 +58,7 @@ func (a *Admin) configEntries(overrides map[string]string, requested []string) m
 	}
 	for name, value := range overrides {
 		value = canonicalValue(name, value)
+		// With HidesDefaults, an override that equals the default is not reported as set on the topic, as in Redpanda.
 		if defaultValue, ok := a.defaultOf(name); !a.HidesDefaults || !ok || defaultValue != value {
 			entries[name] = kafka.ConfigEntry{Value: value, Type: configTypes[topicConfigDefs()[name].Type], Dynamic: true}
 		}
@@ -70,7 +71,7 @@ func (a *Admin) configEntries(overrides map[string]string, requested []string) m
 func (a *Admin) defaultOf(name string) (string, bool) {
 	o := topicConfigDefs()[name]
 	for _, synonym := range o.Synonyms {
-		if value, set := a.brokerConfigs[synonym.Name]; set && name != minInSyncReplicasConfig {
+		if value, set := a.clusterWideConfigs[synonym.Name]; set && name != minInSyncReplicasConfig {
 			return canonicalValue(name, synonym.Convert(value)), true
 		}
 	}
@@ -147,6 +148,8 @@ func (a *Admin) applyConfigOps(before map[string]string, ops []kafka.ConfigOp) (
 		if err := a.validateValue(op.Name, op.Value); err != nil {
 			return nil, err
 		}
+		// Normalise is a hook with which a test changes the value that is stored; by default it changes nothing. canonicalValue,
+		// in contrast, only formats a stored value when it is read.
 		after[op.Name] = a.Normalise(op.Name, op.Value)
 	}
 	return after, a.validateCombination(before, after)
@@ -155,7 +158,7 @@ func (a *Admin) applyConfigOps(before map[string]string, ops []kafka.ConfigOp) (
 func (a *Admin) validateValue(name, value string) error {
 	o, known := topicConfigDefs()[name]
 	switch {
-	case !known && slices.Contains(a.OwnOptions, name):
+	case !known && slices.Contains(a.OwnOptions, name): // a vendor-specific topic config that the test has declared
 		return nil
 	case !known:
 		return invalidConfig("Unknown topic config name: %s", name)
@@ -183,7 +186,7 @@ func (a *Admin) validateCombination(before, after map[string]string) error {
 
 func (a *Admin) validateTieredStorage(config effectiveConfig) error {
 	switch {
-	case a.brokerConfigs[TieredStorage] != "true":
+	case a.clusterWideConfigs[TieredStorage] != "true":
 		return invalidConfig("Tiered Storage functionality is disabled in the broker")
 	case strings.Contains(config.value("cleanup.policy"), "compact"):
 		return invalidConfig("Remote log storage is unsupported for the compacted topics")

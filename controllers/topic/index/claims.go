@@ -51,7 +51,7 @@ func (x *Index) appendClaims(all []topicplan.Claim, c *nameClaims) []topicplan.C
 		return all
 	}
 	for _, e := range c.claimants {
-		if e.releasing {
+		if e.leftCluster {
 			continue
 		}
 		if claim, ok := topicplan.ClaimOf(e.topic, c.manager.UID); ok {
@@ -73,7 +73,7 @@ func (c *nameClaims) protectingResource(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	}
 	if c != nil {
 		for _, e := range c.claimants {
-			if e.topic != t && !e.releasing && e.topic.Protected() {
+			if e.topic != t && !e.leftCluster && e.topic.Protected() {
 				return e.topic
 			}
 		}
@@ -81,10 +81,10 @@ func (c *nameClaims) protectingResource(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 	return nil
 }
 
-// activeClaim returns the topic name that the resource claims. It returns false for a resource that is deleted, is unmanaged,
+// activeTopicName returns the topic name that the resource claims. It returns false for a resource that is deleted, is unmanaged,
 // or has left this Kafka cluster.
-func (e *entry) activeClaim() (string, bool) {
-	if e.topic == nil || e.releasing || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
+func (e *entry) activeTopicName() (string, bool) {
+	if e.topic == nil || e.leftCluster || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
 		return "", false
 	}
 	return e.topic.ClaimedName(), true
@@ -95,8 +95,8 @@ func (e *entry) activeClaim() (string, bool) {
 //   - The changed KafkaTopic has claimed or given up the name, so a different KafkaTopic may be chosen to manage the topic.
 //   - The changed KafkaTopic has stopped protecting the topic, which may unblock the config changes of the others.
 func (x *Index) affectedRivals(before, after entry) []key {
-	oldName, hadClaim := before.activeClaim()
-	newName, hasClaim := after.activeClaim()
+	oldName, hadClaim := before.activeTopicName()
+	newName, hasClaim := after.activeTopicName()
 	var rivals []key
 	if before.topic.Protected() && !after.topic.Protected() {
 		rivals = x.otherClaimants(before.topic.ClaimedName(), before.key())

@@ -40,20 +40,20 @@ func (x *Index) Delete(lastVersion *apiv1.KafkaTopic, unconfirmed bool) (kept bo
 	var manager Manager
 	if old := x.entries.get(k); old != nil && old.topic.UID == lastVersion.UID {
 		finalizing = finalizing || old.finalizing
-		manager = old.ownManagerRecord()
+		manager = old.recordIfManagingTopic()
 		if compareVersions(lastVersion, old.topic) < 0 {
 			// The index has a newer version than the delete event: the response to Sluice's own write. Prefer that version,
 			// because its status names the managed topic.
 			lastVersion = old.topic
 		}
 	}
-	moved := x.fromOtherCluster[k] == lastVersion.UID
+	fromOtherCluster := x.fromOtherCluster[k] == lastVersion.UID
 	rivals = x.affectedRivals(x.remove(k), entry{})
 	if finalizing {
 		return false, rivals
 	}
 	x.deleted[k] = append(x.deleted[k],
-		deletedResource{topic: lastVersion, manager: manager, fromOtherCluster: moved, unconfirmed: unconfirmed})
+		deletedResource{topic: lastVersion, manager: manager, fromOtherCluster: fromOtherCluster, unconfirmed: unconfirmed})
 	return true, rivals
 }
 
@@ -101,10 +101,12 @@ func (x *Index) actionInputForDeleted(s deletedResource) topicplan.ActionInput {
 	claims := slices.DeleteFunc(x.appendClaims(nil, x.claims.get(s.topic.ClaimedName())),
 		func(c topicplan.Claim) bool { return c.Resource == k })
 	if c, ok := topicplan.ClaimOf(s.topic, ""); ok {
+		// Recorded means that this process has seen the KafkaTopic manage the topic.
 		c.Recorded, c.Deleting = s.manager.UID != "", true
 		claims = append(claims, c)
 	}
-	// Selected is true because the resource matched the label selector when it was deleted.
+	// Selected is true because the resource matched the label selector when it was deleted. Moved means that the resource came
+	// from another Kafka cluster.
 	return topicplan.ActionInput{
 		Topic: s.topic, Selected: true, Gone: true, Moved: s.fromOtherCluster, Claims: claims,
 		ProtectedBy: x.claims.get(s.topic.ClaimedName()).protectingResource(s.topic),

@@ -41,9 +41,9 @@ type entry struct {
 	topic *apiv1.KafkaTopic
 	// claims has all claims to the resource's topic name, including this resource's claim.
 	claims *nameClaims
-	// releasing marks a resource that no longer belongs to this cluster, for example because its label was changed. It stays in
-	// the index until Sluice's finalizer has been removed.
-	releasing bool
+	// leftCluster marks a resource that no longer belongs to this cluster, for example because its label was changed. It stays in
+	// the index until Sluice's finalizer has been removed. Removing that finalizer is called "releasing" the resource.
+	leftCluster bool
 	// finalizing marks a resource that was deleted while it had Sluice's finalizer: its topic
 	// is deleted before the finalizer is removed.
 	finalizing bool
@@ -73,26 +73,26 @@ type Update struct {
 	Rivals []types.NamespacedName
 }
 
-// Put stores a version of a KafkaTopic that the watch delivered. releasing is true if the KafkaTopic has left this cluster and
+// Put stores a version of a KafkaTopic that the watch delivered. leftCluster is true if the KafkaTopic has left this cluster and
 // only its finalizer remains to be removed. Put returns false if the index already has this version or a newer version, with
-// the same value of releasing.
-func (x *Index) Put(t *apiv1.KafkaTopic, releasing bool) (Update, bool) {
+// the same value of leftCluster.
+func (x *Index) Put(t *apiv1.KafkaTopic, leftCluster bool) (Update, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	old, known := x.copyOfEntry(client.ObjectKeyFromObject(t))
-	if known && old.releasing == releasing {
+	if known && old.leftCluster == leftCluster {
 		switch order := compareVersions(t, old.topic); {
 		case order < 0:
 			return Update{}, false
 		case order == 0:
 			// Replace the index's copy with the informer's copy, so that only one stays in memory.
-			x.set(t, releasing)
+			x.set(t, leftCluster)
 			return Update{}, false
 		}
 	}
-	x.set(t, releasing)
+	x.set(t, leftCluster)
 	return Update{
-		Old: old.topic, WasReleasing: old.releasing, Rivals: x.affectedRivals(old, entry{topic: t, releasing: releasing}),
+		Old: old.topic, WasReleasing: old.leftCluster, Rivals: x.affectedRivals(old, entry{topic: t, leftCluster: leftCluster}),
 	}, true
 }
 
@@ -110,7 +110,7 @@ func (x *Index) PutWritten(t *apiv1.KafkaTopic) {
 		return
 	}
 	if order := compareVersions(t, old.topic); order > 0 || order == 0 && t.DeletionTimestamp != nil {
-		x.set(t, old.releasing)
+		x.set(t, old.leftCluster)
 	}
 }
 
@@ -124,7 +124,7 @@ func (x *Index) copyOfEntry(k key) (entry, bool) {
 
 func (e *entry) key() key { return client.ObjectKeyFromObject(e.topic) }
 
-func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
+func (x *Index) set(t *apiv1.KafkaTopic, leftCluster bool) {
 	k := client.ObjectKeyFromObject(t)
 	e := x.entries.get(k)
 	if e != nil {
@@ -134,7 +134,7 @@ func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
 		e = &entry{}
 	}
 	*e = entry{
-		topic: t, releasing: releasing, state: topicplan.StateOf(t),
+		topic: t, leftCluster: leftCluster, state: topicplan.StateOf(t),
 		finalizing: isFinalizing(t) || e.finalizing && e.topic.UID == t.UID,
 	}
 	x.entries.set(k, e)
@@ -155,7 +155,7 @@ func (x *Index) RemoveReleased(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(t)
-	if e := x.entries.get(k); e != nil && e.releasing && e.topic.UID == t.UID {
+	if e := x.entries.get(k); e != nil && e.leftCluster && e.topic.UID == t.UID {
 		x.remove(k)
 	}
 }
@@ -169,7 +169,7 @@ func (x *Index) remove(k key) entry {
 	delete(x.fromOtherCluster, k)
 	x.countByState[old.state]--
 	x.removeClaim(old)
-	x.removeManager(old.topic.ClaimedName(), old.topic.UID)
+	x.clearManagingKafkaTopic(old.topic.ClaimedName(), old.topic.UID)
 	return *old
 }
 
@@ -212,7 +212,7 @@ func (x *Index) Topics() []*apiv1.KafkaTopic {
 	defer x.mu.Unlock()
 	var topics []*apiv1.KafkaTopic
 	for _, e := range x.entries.all() {
-		if !e.releasing {
+		if !e.leftCluster {
 			topics = append(topics, e.topic)
 		}
 	}
@@ -230,7 +230,7 @@ func (x *Index) KeysByUrgency() []types.NamespacedName {
 		switch {
 		case e.topic.DeletionTimestamp != nil:
 			deleting = append(deleting, k)
-		case Urgent(e.topic):
+		case Urgent(e.topic): // its latest generation has not been reconciled yet
 			changed = append(changed, k)
 		default:
 			others = append(others, k)

@@ -37,7 +37,7 @@ func resource(name, topicName, version string) *apiv1.KafkaTopic {
 	}
 }
 
-func TestIndexKeepsOneCopyOfAKafkaTopicThatWasBothWrittenAndWatched(t *testing.T) {
+func TestIndexPrefersTheInformerCopyToAWriteResponseOfTheSameVersion(t *testing.T) {
 	for _, first := range []string{"answer", "watch"} {
 		x := New()
 		x.Put(resource("a", "a", "1"), false)

@@ -7,20 +7,22 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Manager records which KafkaTopic manages a topic. Several KafkaTopics can name the same topic, but only its manager may
-// change or delete it.
+// Manager records which KafkaTopic manages a topic. Several KafkaTopics can name ("claim") the same topic, but only its manager
+// may change or delete it.
 type Manager struct {
 	// UID is the UID of the managing KafkaTopic.
 	UID types.UID
 	// TopicID is the ID of the topic; empty if this Kafka has no topic IDs.
 	TopicID string
-	// Heir is set if the previous manager was deleted and left the topic to this KafkaTopic, which has not been reconciled as
-	// its manager yet.
+	// Heir is true if this KafkaTopic has inherited the topic from a deleted manager, and has not been reconciled as the new
+	// manager yet.
 	Heir bool
 }
 
-// SetManager records that the KafkaTopic t manages the named topic. If t was deleted while it was being reconciled, m is stored
-// with the last state that the index keeps of t, so that the right topic is deleted.
+// SetManager records that the KafkaTopic t manages the named topic.
+//
+// If t was deleted while it was being reconciled, the index still has t's last state, whose status may lack the topic's ID. m is
+// then stored with that state, so that the deletion knows that t managed the topic, and which topic ID to delete.
 func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -29,6 +31,7 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 		if m.TopicID == e.topic.Status.TopicID {
 			m.TopicID = e.topic.Status.TopicID // share the string to save memory
 		}
+		// e.claims has the KafkaTopics with the same topic name as t (ClaimedName), and their manager.
 		c := e.claims
 		if e.topic.ClaimedName() != name {
 			c = x.getOrCreateClaims(name)
@@ -49,10 +52,10 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 func (x *Index) RemoveManager(name string, uid types.UID) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.removeManager(name, uid)
+	x.clearManagingKafkaTopic(name, uid)
 }
 
-func (x *Index) removeManager(name string, uid types.UID) {
+func (x *Index) clearManagingKafkaTopic(name string, uid types.UID) {
 	if c := x.claims.get(name); c != nil && c.manager.UID == uid {
 		c.manager = Manager{}
 		x.dropIfUnused(name, c)
@@ -65,7 +68,7 @@ func (x *Index) HandOver(name, topicID string, heir types.NamespacedName) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	e, _ := x.copyOfEntry(heir)
-	if claimed, ok := e.activeClaim(); !ok || claimed != name {
+	if claimed, ok := e.activeTopicName(); !ok || claimed != name {
 		return false
 	}
 	e.claims.manager = Manager{UID: e.topic.UID, TopicID: topicID, Heir: true}
@@ -80,8 +83,8 @@ func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.fromOtherCluster[client.ObjectKeyFromObject(t)] = t.UID
 }
 
-// ownManagerRecord returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
-func (e *entry) ownManagerRecord() Manager {
+// recordIfManagingTopic returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
+func (e *entry) recordIfManagingTopic() Manager {
 	if m := e.claims.manager; m.UID == e.topic.UID {
 		return m
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Subject is one KafkaTopic of a batch, with everything that the index knows about it.
+// Subject is one KafkaTopic to reconcile in a batch, together with everything that the index knows about it.
 type Subject struct {
 	topicplan.ActionInput
 	Priority batch.Priority
@@ -49,9 +49,10 @@ func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] 
 				s.ActionInput, s.Manager, s.Unconfirmed = x.actionInputForDeleted(deleted[0]),
 					deleted[0].manager, deleted[0].unconfirmed
 			} else if e := x.entries.get(k); e != nil {
-				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.ownManagerRecord()
+				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.recordIfManagingTopic()
 				claims = s.Claims
 			}
+			// ClaimedName is the name of the topic in Kafka: status.topicName, or else the name that the spec asks for.
 			if s.Topic != nil && s.Topic.ClaimedName() == b.Locks[i] && !yield(s) {
 				return
 			}
@@ -74,7 +75,11 @@ func (x *Index) All() []Subject {
 // claims, so that callers can reuse the slice.
 func (x *Index) actionInput(e *entry, claims []topicplan.Claim) topicplan.ActionInput {
 	return topicplan.ActionInput{
-		Topic: e.topic, Selected: !e.releasing, Moved: x.fromOtherCluster[e.key()] == e.topic.UID,
+		Topic: e.topic,
+		// Selected means that the KafkaTopic's labels still assign it to this Kafka cluster.
+		Selected: !e.leftCluster,
+		// Moved means that the KafkaTopic came from another Kafka cluster, and has managed no topic in this cluster yet.
+		Moved:  x.fromOtherCluster[e.key()] == e.topic.UID,
 		Claims: x.appendClaims(claims, e.claims), ProtectedBy: e.claims.protectingResource(e.topic),
 	}
 }
