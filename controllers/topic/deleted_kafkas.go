@@ -100,7 +100,7 @@ func (d *missingKafkaHandler) handleBatch(ctx context.Context, keys []key) {
 		// goneMessage is empty if the Kafka exists or could not be read.
 		goneMessage, err := helper.KafkaGone(ctx, kafka)
 		if err != nil && ctx.Err() == nil {
-			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of topics that are being deleted exists: trying again")
+			ctrl.LoggerFrom(ctx).Error(err, "Failed to check whether a Kafka exists: its KafkaTopics will be tried again")
 		}
 		for _, t := range byKafka[kafka] {
 			var done bool

@@ -152,7 +152,8 @@ func (r *kafkaWatcher) applyAction(
 		if r.controller.stopManagingCluster(k.String(), false) {
 			ctrl.LoggerFrom(ctx).Info("Returning the topics of a Kafka to Strimzi's topic operator", "kafka", k.String())
 			r.controller.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsLeftToStrimzi, "Reconcile",
-				"Strimzi's topic operator manages the topics from now on. Their finalizers stay, so a KafkaTopic that is deleted waits for it")
+				"Strimzi's topic operator manages the topics from now on. The KafkaTopics keep their finalizers, "+
+					"so deleting a KafkaTopic finishes only when Strimzi's topic operator has handled the deletion")
 		}
 	case forgetDeletedKafka:
 		if r.controller.stopManagingCluster(k.String(), false) {

@@ -82,7 +82,7 @@ func (r *reconciler) touchPodSet(
 		// The reasons of this controller's Events begin with its name, "Volumes".
 		r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, "VolumesPodMissing", "Remind",
 			"Pod %s is missing, and cannot be created while Sluice's webhook does not answer. Asked Strimzi to try again. "+
-				"If the pod stays away, the status of StrimziPodSet %s says why", pod.Name, pod.Set)
+				"If the pod is still missing, the status of StrimziPodSet %s says why", pod.Name, pod.Set)
 	}
 	return nil
 }

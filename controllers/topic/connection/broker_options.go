@@ -68,8 +68,8 @@ func (c *Connection) checkAutoCreateTopics(ctx context.Context) (configWarning, 
 		return configWarning{}, nil // this hosted Kafka service hides broker configs, so retrying would not help
 	case errors.Is(err, kafka.ErrAuthorization):
 		return configWarning{reason: "PermissionMissing", message: fmt.Sprintf(
-			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. Everything else works: "+
-				"grant the right, or disable the check with %s",
+			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. "+
+				"Topics are still reconciled. Allow Sluice's Kafka user to describe the cluster's configs, or disable the check with %s",
 			c.ID, autoCreateTopicsConfig, err, c.describeHowToSkipCheck())}, nil
 	case err != nil:
 		return configWarning{}, err
@@ -96,7 +96,7 @@ func (c *Connection) describeHowToSkipCheck() string {
 func (c *Connection) reportConfigWarning(ctx context.Context, warning configWarning) {
 	// A warning was reported earlier, and its cause is gone.
 	if warning.reason == "" && c.reportedEvents.Lasts(brokerConfigWarning) {
-		ctrl.LoggerFrom(ctx).Info("The brokers' options are fixed")
+		ctrl.LoggerFrom(ctx).Info("The earlier warning about the brokers' options no longer applies")
 	}
 	if c.reportedEvents.IsNew(brokerConfigWarning, warning.message) {
 		ctrl.LoggerFrom(ctx).Info("The brokers' options need attention", "reason", warning.reason, "message", warning.message)

@@ -96,7 +96,8 @@ func explainRefusedCredentials(cluster Cluster, credentials security.Config) str
 	}
 	switch sasl := credentials.SASL; {
 	case sasl.UsesProcessIdentity():
-		return fmt.Sprintf("%s has no keys, and the operator's own IAM role or keys are used only for clusters in the chart's value externalClusters: "+
+		return fmt.Sprintf("the Secret selects %s but has no AWS access keys, "+
+			"and the operator's own IAM role or keys are used only for clusters in the chart's value externalClusters: "+
 			"add the access key as %s and the secret key as %s", sasl.Mechanism, security.KeyUsername, security.KeyPassword)
 	case sasl.Mechanism == security.MechanismOAuthBearer:
 		return fmt.Sprintf("with %s the operator would send requests to the URL in the Secret, which it does only for clusters in the chart's value externalClusters: "+
@@ -144,8 +145,9 @@ func readSecretData(
 // explainForbiddenSecret returns a message that explains how to grant the operator access to a Secret.
 func explainForbiddenSecret(cluster Cluster, name types.NamespacedName) string {
 	if cluster.Kafka == nil {
-		return fmt.Sprintf("the operator has no permission to get the Secret %s of the Kafka cluster %s: give the cluster in the chart's value externalClusters, "+
-			"which brings that right along, or bind it to the operator's service account", name, cluster.ID())
+		return fmt.Sprintf("the operator has no permission to get the Secret %s of the Kafka cluster %s: "+
+			"list the cluster in the chart's value externalClusters, so that the chart grants the permission, "+
+			"or grant it to the operator's service account with a Role and a RoleBinding", name, cluster.ID())
 	}
 	return fmt.Sprintf("the operator has no permission to get the Secret %s: add {namespace: %s, name: %s} to the chart's value topics.credentials.secrets, "+
 		"or set topics.credentials.anySecret to true", name, name.Namespace, name.Name)

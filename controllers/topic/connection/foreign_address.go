@@ -11,7 +11,8 @@ import (
 // another tenant's Kafka.
 func addressOutsideClusterError(cluster string, address string) *BlockedError {
 	return &BlockedError{Reason: ReasonTopicsAddressForeign, Message: fmt.Sprintf(
-		"the Kafka cluster %s gives its address as %s, and for a Kafka resource Sluice connects only to its own pods, in its own namespace: "+
-			"name a listener of type internal in the annotation %s, without other advertised hosts, or have an administrator add the cluster to the chart's value externalClusters",
+		"the Kafka cluster %s gives its address as %s, but Sluice connects only to the pods of that Kafka, in the Kafka's namespace: "+
+			"set the annotation %s to a listener of type internal that does not override advertisedHost, "+
+			"or have an administrator add the cluster to the chart's value externalClusters",
 		cluster, address, apiv1.AnnotationTopicsListener)}
 }

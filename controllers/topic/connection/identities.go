@@ -117,7 +117,8 @@ func sameClusterError(loser, winner *Connection, id string) *BlockedError {
 	}
 	return &BlockedError{Reason: ReasonSameKafkaClusterTwice, Message: fmt.Sprintf(
 		"%s and %s have the same cluster ID (%s), so resources of both could manage, and delete, the same topic: only the topics of %s are reconciled. "+
-			"If they are one cluster, give it one name, with all of its namespaces in one entry of externalClusters, or have only one of the two served. "+
+			"If they are one cluster, give it one name, with all of its namespaces in one entry of externalClusters, "+
+			"or stop Sluice from managing the topics of one of the two, by removing its entry or its Kafka's annotation. "+
 			"If they are two clusters that were formatted with the same ID, as the image apache/kafka does without CLUSTER_ID, "+
 			"set distinctCluster: true in the entry %s of externalClusters",
 		winner.ID, loser.ID, id, winner.ID, external.ID)}

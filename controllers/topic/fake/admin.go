@@ -252,11 +252,11 @@ var ErrOutage = errors.New("no broker at east:9092 answers")
 
 // Throttled is THROTTLING_QUOTA_EXCEEDED with the time to wait.
 func Throttled(wait time.Duration) error {
-	return &kafka.Error{Code: 89, Name: "THROTTLING_QUOTA_EXCEEDED", Message: "as a test wants it", Wait: wait}
+	return &kafka.Error{Code: 89, Name: "THROTTLING_QUOTA_EXCEEDED", Message: "simulated by the fake Kafka", Wait: wait}
 }
 
 func kafkaError(code int16, name string) error {
-	return &kafka.Error{Code: code, Name: name, Message: "as a test wants it"}
+	return &kafka.Error{Code: code, Name: name, Message: "simulated by the fake Kafka"}
 }
 
 // wrapTopicError wraps a Kafka error with the topic name, as the real client does. It returns nil if err is nil.
