@@ -102,7 +102,7 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 	}
 	decision, managedElsewhere := decideAction(kafka, r.controller.matchesExternalCluster(k), podSets)
 	if decision != leaveToOtherManager {
-		r.reportedEvents.End(k)
+		r.reportedEvents.End(k) // if another manager takes the topics again later, that gets a new Event
 	}
 	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
 	return result, nil
@@ -119,11 +119,12 @@ func (r *kafkaWatcher) strimziPodSetNames(ctx context.Context, k key, kafka *api
 	if kafka == nil || !wantsStrimziTopicOperator(kafka) || !kafka.TopicsHandedOver() && r.controller.activeLoop(k.String()) == nil {
 		return nil, nil
 	}
-	sets, err := podsets.Of(ctx, r.mapper, r.controller.reconcileConfig.Live, k)
+	uncachedReader := r.controller.reconcileConfig.Live
+	sets, err := podsets.Of(ctx, r.mapper, uncachedReader, k)
 	if err != nil || len(sets) == 0 || !kafka.HandedOver() {
 		return sets, err
 	}
-	sluicePods, err := podsets.PodsOf(ctx, r.controller.reconcileConfig.Live, k, apiv1.FieldManager)
+	sluicePods, err := podsets.PodsOf(ctx, uncachedReader, k, apiv1.FieldManager)
 	if err != nil || len(sluicePods.Nodes) > 0 {
 		return nil, err
 	}
@@ -151,7 +152,8 @@ func (r *kafkaWatcher) applyAction(
 		if r.controller.stopManagingCluster(k.String(), false) {
 			ctrl.LoggerFrom(ctx).Info("Returning the topics of a Kafka to Strimzi's topic operator", "kafka", k.String())
 			r.controller.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsLeftToStrimzi, "Reconcile",
-				"Strimzi's topic operator manages the topics from now on. Their finalizers stay, so a KafkaTopic that is deleted waits for it")
+				"Strimzi's topic operator manages the topics from now on. The KafkaTopics keep their finalizers, "+
+					"so deleting a KafkaTopic finishes only when Strimzi's topic operator has handled the deletion")
 		}
 	case forgetDeletedKafka:
 		if r.controller.stopManagingCluster(k.String(), false) {
