@@ -20,6 +20,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file lets a KafkaTopic adopt a topic that already exists in Kafka. A workItem holds the state of one KafkaTopic
+// ("resource") in the current batch.
+
 // adoption is the state of a KafkaTopic that adopts, or takes over, a topic that already exists in Kafka. Such a topic may have
 // configs that spec.config lacks. Instead of resetting them, Sluice lists their names in the annotation
 // sluice.dev/unmanaged-config or sluice.dev/kept-config of the KafkaTopic.
@@ -32,17 +35,17 @@ type adoption struct {
 	annotationRefused bool
 }
 
-// decideOwners decides whether each resource already manages its existing topic. If not, the resource will try to adopt the
+// decideManagers decides whether each resource already manages its existing topic. If not, the resource will try to adopt the
 // topic.
-func (r *reconciliation) decideOwners(context.Context) {
-	for _, w := range r.works {
+func (r *reconciliation) decideManagers(context.Context) {
+	for _, w := range r.items {
 		if w.observed != nil {
-			r.decideOwnership(w)
+			r.decideManager(w)
 		}
 	}
 }
 
-func (r *reconciliation) decideOwnership(w *work) {
+func (r *reconciliation) decideManager(w *workItem) {
 	w.managesTopic = w.alreadyManages(w.observed.ID)
 	w.detectRecreatedTopic(false)
 	if !w.managesTopic {
@@ -59,15 +62,16 @@ func (r *reconciliation) decideOwnership(w *work) {
 
 // detectRecreatedTopic sets w.recreatedWarning if the topic in the resource's status was deleted and replaced by a new one.
 // justCreated says that Sluice itself has just created the topic.
-func (w *work) detectRecreatedTopic(justCreated bool) {
+func (w *workItem) detectRecreatedTopic(justCreated bool) {
 	if !w.fromOtherCluster {
 		w.recreatedWarning = topicplan.Recreated(w.topic, w.observed, justCreated)
 	}
 }
 
 // alreadyManages reports whether the resource manages the topic with this ID, according to its status or to the in-memory index
-// of KafkaTopics. An heir in the index does not count: it was left the topic by a deleted resource, and has yet to adopt it.
-func (w *work) alreadyManages(id string) bool {
+// of KafkaTopics. It is not enough that the index marks the resource as Heir. That only means that the topic's previous manager
+// was deleted, and that this resource is next to adopt the topic.
+func (w *workItem) alreadyManages(id string) bool {
 	if id != "" && id == w.topic.Status.TopicID {
 		w.fromOtherCluster = false // the resource has returned to the Kafka cluster that its status describes
 	}
@@ -76,7 +80,7 @@ func (w *work) alreadyManages(id string) bool {
 }
 
 // isAboutToAdopt reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
-func (w *work) isAboutToAdopt() bool {
+func (w *workItem) isAboutToAdopt() bool {
 	return w.observed != nil && !w.managesTopic && !w.requeue.retry && len(w.problems()) == 0
 }
 
@@ -84,56 +88,57 @@ func (w *work) isAboutToAdopt() bool {
 // does not fit the existing topic, its author probably meant a different topic.
 func (r *reconciliation) validateAdoptions(ctx context.Context) {
 	// A protected topic (sluice.dev/deletion-policy: protect) is not adopted if the spec would delete some of its records.
-	for _, w := range r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.protectedBy != nil }) {
-		_, heldBack := r.checkWrite(ctx, w, w.plan.Ops)
+	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.protectedBy != nil }) {
+		_, heldBack := r.checkWriteForRecordLoss(ctx, w, w.plan.Ops)
 		r.reportHeldBack(w, apiv1.ReasonInvalidConfig, heldBack)
 	}
-	for _, w := range r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.replicasPlan.Start }) {
+	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.replicasPlan.Start }) {
 		if brokers, known := r.countRegisteredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
 			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
-	// Validate all config changes of a topic together. If Kafka refuses them, validate again without the optional changes,
-	// whose refusal would only cause a warning and must not prevent the adoption.
-	allOps := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
-	requiredOps := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
+	// Validate all config changes of a topic together. If Kafka refuses them, validate again without the changes that the topic
+	// can be ready without, such as the removal of a config that a hosted Kafka service has added. Their refusal would only cause
+	// a warning, and must not prevent the adoption.
+	allOps := func(w *workItem) []topicplan.ConfigOp { return w.plan.Ops }
+	requiredOps := func(w *workItem) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
 	refusals := r.validateConfigChanges(ctx,
-		r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && len(w.plan.Ops) > 0 }), allOps)
-	toRevalidate := r.selectDescribed(func(w *work) bool {
+		r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && len(w.plan.Ops) > 0 }), allOps)
+	toRevalidate := r.selectDescribedByKafka(func(w *workItem) bool {
 		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(requiredOps(w)) < len(allOps(w))
 	})
 	for _, w := range toRevalidate {
 		delete(refusals, w)
 	}
-	toRevalidate = slices.DeleteFunc(toRevalidate, func(w *work) bool { return len(requiredOps(w)) == 0 })
+	toRevalidate = slices.DeleteFunc(toRevalidate, func(w *workItem) bool { return len(requiredOps(w)) == 0 })
 	maps.Copy(refusals, r.validateConfigChanges(ctx, toRevalidate, requiredOps))
 	for w, err := range refusals {
 		w.faults.config = append(w.faults.config, configProblem(allOps(w), nil, err))
 	}
 	r.requestPartitions(ctx,
-		r.selectDescribed(func(w *work) bool { return w.isAboutToAdopt() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
+		r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
 // validateConfigChanges asks Kafka to validate config changes, and returns the refusals. Topics with a temporary error are retried
 // later.
-func (r *reconciliation) validateConfigChanges(ctx context.Context, works []*work,
-	opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
-	refusals := map[*work]error{}
-	if len(works) == 0 {
+func (r *reconciliation) validateConfigChanges(ctx context.Context, items []*workItem,
+	opsOf func(*workItem) []topicplan.ConfigOp) map[*workItem]error {
+	refusals := map[*workItem]error{}
+	if len(items) == 0 {
 		return refusals
 	}
-	changes := make([]kafka.TopicConfigChange, len(works))
-	for i, w := range works {
+	changes := make([]kafka.TopicConfigChange, len(items))
+	for i, w := range items {
 		changes[i] = configChange(w, opsOf(w))
 	}
 	answers, err := r.kafka.ValidateTopicConfigs(ctx, changes)
-	answers, ok := r.topicErrors(ctx, works, "configuring", answers, err)
-	for _, w := range works {
+	answers, ok := r.topicErrors(ctx, items, "configuring", answers, err)
+	for _, w := range items {
 		switch err := answers[w.name]; {
 		case !ok, err == nil:
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-			w.continueAndRetry(err)
+			w.retryLaterButStayInBatch(err)
 		default:
 			refusals[w] = err
 		}
@@ -145,9 +150,9 @@ func (r *reconciliation) validateConfigChanges(ctx context.Context, works []*wor
 // leave unchanged. The adoption is complete only when the status names the topic. If it is interrupted before that, the next
 // batch starts it again, so no config is reset by accident.
 func (r *reconciliation) adopt(ctx context.Context) {
-	var adopters, toPatch []*work
-	patches := map[*work]map[string]any{}
-	for _, w := range r.selectDescribed(func(w *work) bool {
+	var adopters, toPatch []*workItem
+	patches := map[*workItem]map[string]any{}
+	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool {
 		return w.isAboutToAdopt() || w.managesTopic && len(w.adoption.configsToKeep.Options) > 0
 	}) {
 		patch, problem := r.adoptionPatch(w)
@@ -161,10 +166,12 @@ func (r *reconciliation) adopt(ctx context.Context) {
 			toPatch = append(toPatch, w)
 		}
 	}
-	r.patchAll(ctx, toPatch, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
+	r.patchAll(ctx, toPatch, metrics.WriteFinalizer, func(w *workItem) (patch map[string]any, isStatus bool) {
+		return patches[w], false
+	})
 	for _, w := range adopters {
 		switch listing := w.adoption.configsToKeep; {
-		case w.requeue.done, w.adoption.annotationRefused:
+		case w.requeue.skipRestOfBatch, w.adoption.annotationRefused: // the patch failed, or admission rejected it
 		case w.managesTopic:
 			r.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
 		default:
@@ -174,10 +181,10 @@ func (r *reconciliation) adopt(ctx context.Context) {
 	}
 }
 
-// handleRefusedAnnotation reports whether err means that admission rejected the annotation which lists the configs to leave
-// unchanged. That happens if a topic policy limits one of these configs. Only the user can resolve that, so the refusal is
+// handleRefusedAdoptionAnnotation reports whether err means that admission rejected the annotation which lists the configs to
+// leave unchanged. That happens if a topic policy limits one of these configs. Only the user can resolve that, so the refusal is
 // recorded as a problem for the status.
-func (w *work) handleRefusedAnnotation(err error) bool {
+func (w *workItem) handleRefusedAdoptionAnnotation(err error) bool {
 	refusal, ok := errors.AsType[*apierrors.StatusError](err)
 	if !ok || !rule.IsRefusal(err) || len(w.adoption.configsToKeep.Options) == 0 || w.adoption.annotationRefused {
 		return false
@@ -195,7 +202,7 @@ func (w *work) handleRefusedAnnotation(err error) bool {
 
 // adoptionPatch returns the patch that adds the finalizer and the annotation with the configs to leave unchanged, or nil if
 // neither is needed.
-func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
+func (r *reconciliation) adoptionPatch(w *workItem) (map[string]any, *topicplan.Problem) {
 	finalizers := w.topic.Finalizers
 	if r.config.UseFinalizers && !hasFinalizer(w.topic) {
 		finalizers = append(slices.Clone(finalizers), apiv1.FinalizerTopic)
@@ -216,20 +223,20 @@ func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Prob
 // writeAdoptionStatuses writes each adopted topic to its resource's status before the topic is changed. If the resource has changed
 // in the meantime, the write fails and the topic is left unchanged.
 func (r *reconciliation) writeAdoptionStatuses(ctx context.Context) {
-	works := r.selectManaged(func(w *work) bool {
+	items := r.selectManaged(func(w *workItem) bool {
 		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicasPlan.Start)
 	})
-	for _, w := range works {
+	for _, w := range items {
 		r.reportRecreated(ctx, w)
 	}
-	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, r.statusInput(w), w.plan.Warnings, r.now), r.keptFields), true
+	r.patchAll(ctx, items, metrics.WriteStatus, func(w *workItem) (patch map[string]any, isStatus bool) {
+		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, r.statusInput(w), w.plan.Warnings, r.now), r.statusFieldsInCRD), true
 	})
 }
 
 // reportRecreated records an Event that the topic was recreated. It avoids repeating the Event for a resource that cannot adopt
 // the new topic, and whose status therefore keeps the old topic ID.
-func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
+func (r *reconciliation) reportRecreated(ctx context.Context, w *workItem) {
 	if w.recreatedWarning == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreatedWarning) {
 		return
 	}
@@ -241,7 +248,7 @@ func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
 // recordManagers records in the index which resource manages each topic. If a resource inherited a topic from a deleted
 // resource but then failed to adopt it, its record is removed.
 func (r *reconciliation) recordManagers(context.Context) {
-	for _, w := range r.works {
+	for _, w := range r.items {
 		switch {
 		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
 			// The adoption is incomplete until the status names the topic. If the manager were recorded now, deleting the

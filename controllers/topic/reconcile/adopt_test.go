@@ -65,7 +65,7 @@ func TestAdoptedTopicKeepsItsConfigs(t *testing.T) {
 }
 
 // `kubectl replace` removes the annotation if the manifest lacks it.
-func TestAdoptedTopicKeepsItsConfigsIfTheUnmanagedConfigAnnotationIsRemoved(t *testing.T) {
+func TestExistingTopicKeepsItsConfigsWhenKubectlReplaceDropsTheAnnotations(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("restarted %v", restarted), func(t *testing.T) {
 			e := newEnv(t)
@@ -96,7 +96,7 @@ func TestAdoptedTopicKeepsItsConfigsIfTheUnmanagedConfigAnnotationIsRemoved(t *t
 	}
 }
 
-func TestAdoptingATopicListsConfigsMissingFromTheSpecInTheUnmanagedConfigAnnotation(t *testing.T) {
+func TestExistingConfigsAreListedInAnAnnotationIfTheSpecLacksThem(t *testing.T) {
 	retained := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
 	for name, test := range map[string]struct {
 		prepare func(e *env)
@@ -171,7 +171,7 @@ func TestAdoptingATopicListsConfigsMissingFromTheSpecInTheUnmanagedConfigAnnotat
 	}
 }
 
-func TestInterruptedAdoptionLosesNoConfig(t *testing.T) {
+func TestExistingTopicKeepsItsConfigsWhenTheFirstReconciliationIsInterrupted(t *testing.T) {
 	for _, write := range []string{"finalizer", "status"} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("at the %s/killed %v", write, killed), func(t *testing.T) {
@@ -203,7 +203,7 @@ func TestInterruptedAdoptionLosesNoConfig(t *testing.T) {
 	}
 }
 
-func TestAdoptingATopicFailsIfTheKeptConfigAnnotationWouldBeTooLong(t *testing.T) {
+func TestKafkaTopicIsNotReadyIfExistingConfigsDoNotFitInAnAnnotation(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, ""), annotation(apiv1.AnnotationKeptConfig, strings.Repeat("x", 4090))))

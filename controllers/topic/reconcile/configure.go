@@ -12,32 +12,35 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// This file changes the configs of existing topics. A workItem holds the state of one KafkaTopic ("resource") in the current
+// batch.
+
 // configureTopics sets and deletes the configs of all topics of the batch, normally in one call. If Kafka refuses a topic's
 // changes, they are split into smaller requests and sent again. A topicplan.Alteration tracks each topic's remaining requests.
 func (r *reconciliation) configureTopics(ctx context.Context) {
-	works := r.selectManaged(func(w *work) bool { return len(w.plan.Ops) > 0 })
-	alterations := make(map[*work]*topicplan.Alteration, len(works))
-	for _, w := range works {
+	items := r.selectManaged(func(w *workItem) bool { return len(w.plan.Ops) > 0 })
+	alterations := make(map[*workItem]*topicplan.Alteration, len(items))
+	for _, w := range items {
 		alterations[w] = topicplan.NewAlteration(&w.plan, w.observed)
 	}
-	for len(works) > 0 {
+	for len(items) > 0 {
 		var writes []checkedWrite
-		works = slices.DeleteFunc(works, func(w *work) bool {
+		items = slices.DeleteFunc(items, func(w *workItem) bool {
 			write, hasRequest := r.nextWrite(ctx, w, alterations[w])
 			if hasRequest {
 				writes = append(writes, write)
 			}
 			return !hasRequest
 		})
-		if len(works) == 0 {
+		if len(items) == 0 {
 			return
 		}
 		answers, err := r.alterConfigs(ctx, writes)
-		answers, ok := r.topicErrors(ctx, works, "configuring", answers, err)
+		answers, ok := r.topicErrors(ctx, items, "configuring", answers, err)
 		if !ok {
 			return
 		}
-		works = slices.DeleteFunc(works, func(w *work) bool {
+		items = slices.DeleteFunc(items, func(w *workItem) bool {
 			return !r.handleConfigAnswer(ctx, w, alterations[w], answers[w.name])
 		})
 	}
@@ -45,9 +48,9 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 
 // nextWrite returns the next request for a topic, without the changes that would delete records of a protected topic
 // (sluice.dev/deletion-policy: protect). It returns false if no request is left.
-func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
+func (r *reconciliation) nextWrite(ctx context.Context, w *workItem, a *topicplan.Alteration) (checkedWrite, bool) {
 	for a.Next() != nil {
-		write, heldBack := r.checkWrite(ctx, w, a.Next())
+		write, heldBack := r.checkWriteForRecordLoss(ctx, w, a.Next())
 		r.reportHeldBack(w, apiv1.ReasonConfigHeldBack, heldBack)
 		if a.Narrow(write.ops); len(write.ops) > 0 {
 			return write, true
@@ -56,7 +59,7 @@ func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Al
 	return checkedWrite{}, false
 }
 
-func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
+func configChange(w *workItem, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
 	change := kafka.TopicConfigChange{Name: w.name}
 	for _, op := range ops {
 		change.Ops = append(change.Ops, kafka.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
@@ -65,7 +68,7 @@ func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
 }
 
 // handleConfigAnswer processes Kafka's answer to a config change, and reports whether more requests have to be sent.
-func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
+func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *workItem, a *topicplan.Alteration, err error) bool {
 	ops, unauthorized := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
 	case err == nil:
@@ -78,7 +81,7 @@ func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *work, a *top
 		w.requeue.delay = topicplan.SettleTime
 		a.Accepted()
 	case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-		w.continueAndRetry(err)
+		w.retryLaterButStayInBatch(err)
 		return false
 	case !unauthorized && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
 		// The changes are sent again in smaller requests.
@@ -91,8 +94,8 @@ func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *work, a *top
 	return a.Next() != nil
 }
 
-// configProblem describes Kafka's refusal of the config changes in ops. heldBack are other changes that are not sent as a
-// result.
+// configProblem describes Kafka's refusal of the config changes in ops. heldBack are retention changes that are not sent, because
+// they could delete records without the refused changes.
 func configProblem(ops, heldBack []topicplan.ConfigOp, err error) topicplan.Problem {
 	problem := topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
 	switch {
@@ -110,17 +113,18 @@ func configProblem(ops, heldBack []topicplan.ConfigOp, err error) topicplan.Prob
 	return problem
 }
 
-// pinInheritedConfigs handles configs in spec.config that have the desired value only because it is the cluster's default. It
-// sets ("pins") them on the topic, so that they keep this value if the default changes.
+// setInheritedConfigsExplicitly handles configs in spec.config that have the desired value only because it is the cluster's
+// default. It sets ("pins") them on the topic, so that they keep this value if the default changes.
 //
 // The effective values stay the same, so a failure neither delays the topic nor appears in its status. Some Kafka services
 // refuse such writes, so only one config per topic is set in a batch, which shows which config was refused.
-func (r *reconciliation) pinInheritedConfigs(ctx context.Context) {
+func (r *reconciliation) setInheritedConfigsExplicitly(ctx context.Context) {
 	if r.kafkaUnreachable {
 		return
 	}
 	var writes []checkedWrite
-	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
+		// The resource must manage the topic, and its status must already say so. The status lags behind if its write has failed.
 		if !w.managesTopic || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}
@@ -128,7 +132,7 @@ func (r *reconciliation) pinInheritedConfigs(ctx context.Context) {
 			if !r.recentWrites.mayPinDefault(op.Name, r.now) {
 				continue
 			}
-			if write, heldBack := r.checkWrite(ctx, w, []topicplan.ConfigOp{op}); len(heldBack) == 0 {
+			if write, heldBack := r.checkWriteForRecordLoss(ctx, w, []topicplan.ConfigOp{op}); len(heldBack) == 0 {
 				writes = append(writes, write)
 				break
 			}
@@ -141,7 +145,7 @@ func (r *reconciliation) pinInheritedConfigs(ctx context.Context) {
 	r.heartbeat.Beat()
 	refusalLogged := false
 	for _, write := range writes {
-		w := write.work
+		w := write.item
 		op, err := write.ops[0], cmp.Or(callErr, answers[w.name])
 		switch {
 		case err == nil:

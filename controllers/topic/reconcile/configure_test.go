@@ -135,7 +135,7 @@ func TestStatusListsConfigProblemsBeforePartitionAndReplicaProblems(t *testing.T
 	}
 }
 
-func TestConfigThatKafkaShowsLateCausesNoWarning(t *testing.T) {
+func TestStatusHasNoWarningWhenAConfigPropagatesSlowly(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -162,7 +162,7 @@ func TestConfigThatKafkaShowsLateCausesNoWarning(t *testing.T) {
 	}
 }
 
-func TestConfigChangeCanBeRevertedBeforeKafkaShowsIt(t *testing.T) {
+func TestRevertedConfigIsAppliedWhenBrokerMetadataIsStale(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -187,7 +187,7 @@ func TestConfigChangeCanBeRevertedBeforeKafkaShowsIt(t *testing.T) {
 const retention = "604800000"
 
 // Topics that existed before have the value only as the cluster's default, and would change with it.
-func TestConfigThatEqualsTheClusterDefaultIsSetOnce(t *testing.T) {
+func TestInheritedConfigIsSetExplicitlyAndNotWrittenAgain(t *testing.T) {
 	const topics = 20
 	for name, hidden := range map[string]bool{"Kafka shows it": false, "Kafka never shows it as set on the topic": true} {
 		t.Run(name, func(t *testing.T) {
@@ -227,7 +227,7 @@ func TestConfigThatEqualsTheClusterDefaultIsSetOnce(t *testing.T) {
 	}
 }
 
-func TestSettingAConfigThatEqualsTheClusterDefaultIsRarelyRetriedIfKafkaRefusesIt(t *testing.T) {
+func TestReconcilerBacksOffWhenKafkaRefusesToSetAnInheritedConfig(t *testing.T) {
 	const topics = 20
 	for name, test := range map[string]struct {
 		refuse   func(topic, option string) error

@@ -64,7 +64,7 @@ func TestTopicNamedByTwoResourcesIsDeletedWhenBothAreDeleted(t *testing.T) {
 	}
 }
 
-func TestRenamedResourceStillManagesAndDeletesItsOriginalTopic(t *testing.T) {
+func TestKafkaTopicStillManagesItsOriginalTopicWhenSpecTopicNameIsEdited(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"), aTopic("payments"))
 	e.turn()
@@ -147,7 +147,7 @@ func TestRecreatedKafkaTopicIsReconciledDespiteALateAPIResponseAboutItsPredecess
 	e.WantReady("orders")
 }
 
-func TestOldestKafkaTopicGetsAContestedTopicThatHasNoOwnerYet(t *testing.T) {
+func TestOlderKafkaTopicWinsAConflictIfNeitherManagesTheTopicYet(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 4, Replicas: 1})
 	e.Create(aTopic("younger", topicName("orders"), partitions(2)))

@@ -10,29 +10,32 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// This file creates the topics that do not exist in Kafka yet. A workItem holds the state of one KafkaTopic ("resource") in the
+// current batch.
+
 // createTopics creates the missing topics, and takes their observed state from Kafka's response.
 func (r *reconciliation) createTopics(ctx context.Context) {
-	works, topics := r.selectDescribed(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
-	for _, w := range works {
+	items, topics := r.selectDescribedByKafka(func(w *workItem) bool { return w.plan.Create }), []kafka.NewTopic(nil)
+	for _, w := range items {
 		topics = append(topics, kafka.NewTopic{
 			Name: w.name, Partitions: w.desired.Partitions, ReplicationFactor: w.desired.Replicas, Config: w.desired.AtCreation(),
 		})
 	}
-	if len(works) == 0 {
+	if len(items) == 0 {
 		return
 	}
 	answers, err := r.kafka.CreateTopics(ctx, topics)
-	answers, err = unsupportedAsTopicErrors(works, answers, err,
+	answers, err = unsupportedAsTopicErrors(items, answers, err,
 		func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
-	if !r.checkChangeCall(ctx, works, "creating", err) {
+	if !r.checkChangeCall(ctx, items, "creating", err) {
 		return
 	}
-	for _, w := range works {
+	for _, w := range items {
 		r.handleCreation(ctx, w, answers[w.name])
 	}
 }
 
-func (r *reconciliation) handleCreation(ctx context.Context, w *work, created kafka.CreatedTopic) {
+func (r *reconciliation) handleCreation(ctx context.Context, w *workItem, created kafka.CreatedTopic) {
 	switch err := created.Err; {
 	case err == nil:
 		r.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)
@@ -45,7 +48,8 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *work, created ka
 			w.observed.Options = w.relevantConfigs(created.Entries())
 		}
 		w.managesTopic = true
-		w.detectRecreatedTopic(true)
+		const justCreated = true
+		w.detectRecreatedTopic(justCreated)
 		// The Kafka service may have added configs that the resource did not ask for. They are left unchanged.
 		w.adoption.configsToKeep = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
@@ -57,20 +61,20 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *work, created ka
 		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
 		r.saveRecentWrites(w)
 		w.finish("the topic already exists")
-		w.requeue.unanswered = true
-	case kafka.IsRetriable(err), r.factorMayFitSoon(ctx, w, err):
-		w.continueAndRetry(err)
+		w.requeue.withoutOwnBackoff = true
+	case kafka.IsRetriable(err), r.isFactorRefusalTemporary(ctx, w, err):
+		w.retryLaterButStayInBatch(err)
 	default:
 		w.faults.topic = r.explainRefusal(ctx, w, err)
 	}
 }
 
-// recordCreatedTopicsAfterRename handles a race: Sluice created a topic, but the status write failed with a conflict, because a
-// user had changed spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and ID to
-// its status. Otherwise no resource would manage the created topic.
-func (r *reconciliation) recordCreatedTopicsAfterRename(ctx context.Context) {
-	var works []*work
-	for _, w := range r.works {
+// recordCreatedTopicsIfSpecNameChanged handles a race: Sluice created a topic, but the status write failed with a conflict,
+// because a user had changed spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and
+// ID to its status. Otherwise no resource would manage the created topic.
+func (r *reconciliation) recordCreatedTopicsIfSpecNameChanged(ctx context.Context) {
+	var items []*workItem
+	for _, w := range r.items {
 		if !w.writeConflict || !w.plan.Create || w.observed == nil {
 			continue
 		}
@@ -84,10 +88,10 @@ func (r *reconciliation) recordCreatedTopicsAfterRename(ctx context.Context) {
 		if current.UID == w.topic.UID && r.cluster.Serves(current.Namespace, current.Labels[apiv1.LabelCluster]) &&
 			current.ClaimedName() != w.name && current.Status.TopicName == "" {
 			w.topic = current
-			works = append(works, w)
+			items = append(items, w)
 		}
 	}
-	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+	r.patchAll(ctx, items, metrics.WriteStatus, func(w *workItem) (patch map[string]any, isStatus bool) {
 		return map[string]any{
 			"metadata": map[string]any{"resourceVersion": w.topic.ResourceVersion},
 			"status":   map[string]any{"topicName": w.name, "topicId": orNull(w.observed.ID)},

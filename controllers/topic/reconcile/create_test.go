@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestTopicThatAppearsJustBeforeItsCreationIsNoError(t *testing.T) {
+func TestKafkaTopicBecomesReadyWhenAnotherClientCreatesTheTopicFirst(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.BeforeCall = func(call string, _ []string) {
 		if call == fake.CreateTopics {

@@ -18,13 +18,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// This file deletes the topics of deleted KafkaTopics. A workItem holds the state of one KafkaTopic ("resource") in the current
+// batch.
+
 // deletionDisabledRetryDelay is how long to wait before retrying a deletion if the brokers have delete.topic.enable=false.
 const deletionDisabledRetryDelay = 10 * time.Minute
 
 // pendingDeletions returns the KafkaTopics of the batch whose topics still have to be deleted.
-func (r *reconciliation) pendingDeletions() []*work {
-	var list []*work
-	for w := range r.unfinishedWithAction(topicplan.Delete) {
+func (r *reconciliation) pendingDeletions() []*workItem {
+	var list []*workItem
+	for w := range r.activeItemsWithAction(topicplan.Delete) {
 		if !w.canRemoveFinalizer {
 			list = append(list, w)
 		}
@@ -36,7 +39,7 @@ func (r *reconciliation) pendingDeletions() []*work {
 // asks the API server whether each is really gone. If a resource of that name exists, the topic is kept. That holds for a new
 // resource with the same name too, which then takes over the topic.
 func (r *reconciliation) confirmDeletions(ctx context.Context) {
-	var unconfirmed []*work
+	var unconfirmed []*workItem
 	for _, w := range r.pendingDeletions() {
 		if w.deletionUnconfirmed {
 			unconfirmed = append(unconfirmed, w)
@@ -49,6 +52,7 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 		switch {
 		case apierrors.IsNotFound(err):
 			w.deletionUnconfirmed = false
+			// Record the confirmed deletion in the in-memory index of KafkaTopics too, so that a later batch need not ask again.
 			r.index.Confirm(w.key(), w.topic.UID)
 		case err != nil:
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether a resource was deleted: trying again", "kafkaTopic", w.key().String())
@@ -59,7 +63,7 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 		}
 	})
 	for _, w := range unconfirmed {
-		if w.deletionUnconfirmed && !w.requeue.done {
+		if w.deletionUnconfirmed && !w.requeue.skipRestOfBatch {
 			w.retry("stopped before it was read", 0)
 		}
 	}
@@ -68,38 +72,38 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 // deleteTopics deletes the topics that the deleted resources managed. It deletes by topic ID, because the name may by now
 // belong to a topic that must be kept: one that somebody else created, or one in another Kafka cluster.
 func (r *reconciliation) deleteTopics(ctx context.Context) {
-	works := r.pendingDeletions()
+	items := r.pendingDeletions()
 	if r.kafkaUnreachable {
-		requeueUnanswered(works, "kafka does not answer")
+		requeueUnanswered(items, "kafka does not answer")
 		return
 	}
-	if len(works) == 0 {
+	if len(items) == 0 {
 		return
 	}
-	topics := make([]kafka.TopicDeletion, len(works))
-	for i, w := range works {
+	topics := make([]kafka.TopicDeletion, len(items))
+	for i, w := range items {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedTopicID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
 	// Record an Event for each deleted topic, unless Kafka was unreachable. Then the topics probably still exist, and may stay
 	// in Kafka for good if the outage lasts. If Kafka did delete a topic, the next attempt records the Event TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
-		for _, w := range works {
+		for _, w := range items {
 			r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
 				"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted",
 				w.name, cmp.Or(w.managedTopicID(), "unknown"), r.cluster.ID()))
 		}
 	}
-	answers, ok := r.topicErrors(ctx, works, "deleting", answers, err)
+	answers, ok := r.topicErrors(ctx, items, "deleting", answers, err)
 	if !ok {
 		return
 	}
-	for _, w := range works {
+	for _, w := range items {
 		r.handleDeletion(ctx, w, answers[w.name])
 	}
 }
 
-func (r *reconciliation) handleDeletion(ctx context.Context, w *work, err error) {
+func (r *reconciliation) handleDeletion(ctx context.Context, w *workItem, err error) {
 	switch {
 	case err == nil:
 		r.log(ctx, w, "Deleted a topic")
@@ -116,7 +120,7 @@ func (r *reconciliation) handleDeletion(ctx context.Context, w *work, err error)
 			w.name, w.managedTopicID(), r.cluster.ID())
 		w.canRemoveFinalizer = true
 	case kafka.IsRetriable(err):
-		if w.deleted {
+		if w.resourceGone {
 			logNotDeleted(ctx, w.topic, err.Error())
 		}
 		w.retryAwaitingKafka(err.Error(), kafka.Wait(err))
@@ -128,20 +132,20 @@ func (r *reconciliation) handleDeletion(ctx context.Context, w *work, err error)
 // reportRefusedDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no longer exists, in an
 // Event. The deletion is retried after the resync interval, or after deletionDisabledRetryDelay if the brokers disable
 // deletions.
-func (r *reconciliation) reportRefusedDeletion(ctx context.Context, w *work, err error) {
+func (r *reconciliation) reportRefusedDeletion(ctx context.Context, w *workItem, err error) {
 	w.failed = true
 	problem, wait := kafkaProblem(err), r.config.ResyncInterval
 	if disabled := errors.Is(err, kafka.ErrTopicDeletionDisabled); disabled {
 		wait = deletionDisabledRetryDelay
 		problem.Message += ". Set delete.topic.enable=true on the brokers"
-		if !w.deleted {
+		if !w.resourceGone {
 			problem.Message += ", or keep the topic: annotate this resource " +
 				apiv1.AnnotationDeletionPolicy + "=" + apiv1.DeletionPolicyRetain
 		}
 		w.requeue.delay = wait
 	}
 	w.finish(err.Error())
-	if !w.deleted {
+	if !w.resourceGone {
 		s := topicplan.RefusedStatus(w.topic, *problem, r.now)
 		w.setStatus(s)
 		return

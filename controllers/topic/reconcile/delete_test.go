@@ -76,7 +76,7 @@ func TestRetainedOrUnmanagedTopicsOutliveTheirKafkaTopicsWhenFinalizersAreDisabl
 	}
 }
 
-func TestOldTopicIsDeletedBeforeARecreatedKafkaTopicIsReconciledWhenFinalizersAreDisabled(t *testing.T) {
+func TestOldTopicIsDeletedFirstWhenAKafkaTopicIsRecreatedWithoutFinalizers(t *testing.T) {
 	for name, again := range map[string]*apiv1.KafkaTopic{
 		"of the same topic":  aTopic("orders", uid("second"), partitions(3)),
 		"of another topic":   aTopic("orders", uid("second"), topicName("payments")),
@@ -141,7 +141,7 @@ func (e *env) oneBatch() {
 
 // A recreated resource does not win against a resource that already claims the topic, even if both were created in the same
 // second.
-func TestOtherKafkaTopicInheritsASharedTopicEvenIfTheDeletedOwnerIsRecreated(t *testing.T) {
+func TestRecreatedKafkaTopicLosesItsTopicToAWaitingDuplicate(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("a", topicName("orders")), aTopic("b", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()
@@ -194,7 +194,7 @@ func TestDisablingFinalizersRemovesThemFromAllButUnmanagedKafkaTopics(t *testing
 
 func finalized2(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/another"} }
 
-func TestFailedDeletionIsReportedAndRetriedWithoutFinalizers(t *testing.T) {
+func TestFailedDeletionIsReportedAndRetriedWhenFinalizersAreDisabled(t *testing.T) {
 	for name, test := range map[string]struct {
 		err   error
 		after time.Duration

@@ -12,23 +12,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// describeTopics reads the current state of the batch's topics from Kafka, and stores it in each KafkaTopic's work item. It
-// makes two calls for the whole batch: one for the partitions and replicas, and one for the configs of the topics that exist.
+// describeTopics reads the current state of the batch's topics from Kafka, and stores it in the work items, each of which holds
+// the state of one KafkaTopic. It skips the KafkaTopics that need another action than being compared with their topics, such as
+// paused or deleted KafkaTopics. It makes two calls for the whole batch: one for the partitions and replicas, and one for the
+// configs of the topics that exist.
 func (r *reconciliation) describeTopics(ctx context.Context) {
-	works := slices.AppendSeq(make([]*work, 0, len(r.works)), r.unfinishedWithAction(topicplan.Reconcile))
+	items := slices.AppendSeq(make([]*workItem, 0, len(r.items)), r.activeItemsWithAction(topicplan.Reconcile))
 	if r.kafkaUnreachable {
-		requeueUnanswered(works, "kafka does not answer")
+		requeueUnanswered(items, "kafka does not answer")
 		return
 	}
-	if len(works) == 0 {
+	if len(items) == 0 {
 		return
 	}
-	topics, err := r.kafka.DescribeTopics(ctx, topicNames(works))
-	if !r.checkDescribeCall(ctx, works, err) {
+	topics, err := r.kafka.DescribeTopics(ctx, topicNames(items))
+	if !r.checkReadCall(ctx, items, err) {
 		return
 	}
-	existing := make([]*work, 0, len(works))
-	for _, w := range works {
+	existing := make([]*workItem, 0, len(items))
+	for _, w := range items {
 		if w.storeDescription(topics[w.name]) {
 			existing = append(existing, w)
 		}
@@ -39,7 +41,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	configs, err := r.kafka.DescribeTopicConfigs(ctx, topicNames(existing), configsToDescribe(existing)...)
 	configs, err = unsupportedAsTopicErrors(existing, configs, err,
 		func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
-	if !r.checkDescribeCall(ctx, works, err) {
+	if !r.checkReadCall(ctx, items, err) {
 		return
 	}
 	for _, w := range existing {
@@ -49,12 +51,12 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 
 // configsToDescribe returns the names of the configs whose effective values are needed even if a topic only inherits them: the
 // configs in the resources' specs, min.insync.replicas, and the configs that decide which records Kafka deletes.
-func configsToDescribe(works []*work) []string {
+func configsToDescribe(items []*workItem) []string {
 	configNames := map[string]struct{}{topicplan.MinInSync: {}}
 	for _, name := range loss.Configs {
 		configNames[name] = struct{}{}
 	}
-	for _, w := range works {
+	for _, w := range items {
 		for name := range w.desired.Config {
 			configNames[name] = struct{}{}
 		}
@@ -64,7 +66,7 @@ func configsToDescribe(works []*work) []string {
 
 // storeDescription stores Kafka's description of a topic in its work item, and reports whether the topic exists. After a
 // temporary error, the topic is retried later. Any other error becomes a problem in the status.
-func (w *work) storeDescription(d kafka.TopicDescription) bool {
+func (w *workItem) storeDescription(d kafka.TopicDescription) bool {
 	switch {
 	case d.Err == nil:
 		// w.buffers is reused from batch to batch, which saves an allocation for each topic.
@@ -83,7 +85,7 @@ func (w *work) storeDescription(d kafka.TopicDescription) bool {
 
 // storeConfig stores Kafka's description of a topic's configs in its work item. The broker that answers may not know the topic
 // yet, even though another broker has just described it. The topic is then retried later.
-func (w *work) storeConfig(c kafka.TopicConfig) {
+func (w *workItem) storeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
 		w.configEntries, w.observed.Options = c.Entries, w.relevantConfigs(c.Entries)
@@ -109,7 +111,7 @@ func observedOf(d kafka.TopicDescription) topicplan.Observed {
 // relevantConfigs selects from Kafka's description the configs that are needed to plan changes: those that are set on the topic,
 // those in the resource's spec.config, and min.insync.replicas. A config in spec.config is omitted if Kafka hides its value as
 // sensitive. The returned map is reused in later batches.
-func (w *work) relevantConfigs(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
+func (w *workItem) relevantConfigs(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
 	options, desired := w.buffers.observedConfigs, w.desired.Config
 	for name, e := range entries {
 		if _, ok := desired[name]; ok && !e.Sensitive || !ok && (e.Dynamic || name == topicplan.MinInSync) {

@@ -11,7 +11,7 @@ import (
 
 const month = "2592000000"
 
-func TestTopicConfigChangedExternallyRightAfterSluiceSetItIsRestored(t *testing.T) {
+func TestDriftIsCorrectedEvenIfItImmediatelyFollowsAWrite(t *testing.T) {
 	for name, test := range map[string]struct {
 		after time.Duration
 		times int
@@ -49,7 +49,7 @@ func TestTopicConfigChangedExternallyRightAfterSluiceSetItIsRestored(t *testing.
 	}
 }
 
-func TestConfigValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing.T) {
+func TestReconcilerWarnsAndBacksOffWhenKafkaStoresADifferentValue(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -77,7 +77,7 @@ func TestConfigValueThatKafkaAltersCausesAWarningAndIsRarelyRewritten(t *testing
 	e.wantWarnings("orders")
 }
 
-func TestKafkaTopicBecomesNotReadyWhileCorrectingDriftKeepsTimingOut(t *testing.T) {
+func TestKafkaTopicBecomesNotReadyWhenDriftCannotBeCorrected(t *testing.T) {
 	for name, test := range map[string]struct {
 		call   string
 		change func(*env)
@@ -100,7 +100,7 @@ func TestKafkaTopicBecomesNotReadyWhileCorrectingDriftKeepsTimingOut(t *testing.
 	}
 }
 
-func TestRefusedConfigHoldsBackOnlyChangesThatCouldDeleteRecords(t *testing.T) {
+func TestOtherSafeChangesAreAppliedWhenKafkaRejectsOneConfig(t *testing.T) {
 	for name, test := range map[string]struct {
 		refused string
 		spec    map[string]string

@@ -59,21 +59,21 @@ func (r *factorRefusals) recordAndCheckGraceOver(f refusedFactor, now time.Time)
 // explainRefusal returns the problem to report if Kafka refused to create a topic or partitions. If Kafka refused the replication
 // factor while some brokers are cordoned or being drained, the message names these brokers. The request is then also retried
 // with a backoff, because the brokers may accept replicas again later.
-func (r *reconciliation) explainRefusal(ctx context.Context, w *work, err error) *topicplan.Problem {
+func (r *reconciliation) explainRefusal(ctx context.Context, w *workItem, err error) *topicplan.Problem {
 	problem := kafkaProblem(err)
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) {
 		return problem
 	}
 	if shortage := r.describeBrokerShortage(ctx); shortage != "" {
 		problem.Message += ". " + shortage
-		w.requeue.retryAfterReporting = true
+		w.requeue.retryAfterStatusWrite = true
 	}
 	return problem
 }
 
-// factorMayFitSoon reports whether err is a refused replication factor that should be retried before it is reported. That is
-// the case if enough brokers are registered, or if the number of brokers is unknown.
-func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
+// isFactorRefusalTemporary reports whether err is a refused replication factor that should be retried before it is reported. That
+// is the case if enough brokers are registered, or if the number of brokers is unknown.
+func (r *reconciliation) isFactorRefusalTemporary(ctx context.Context, w *workItem, err error) bool {
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.describeBrokerShortage(ctx) != "" || isReportedNotReady(w.topic) {
 		return false // another error, a known shortage of brokers, or already reported
 	}
@@ -111,15 +111,15 @@ func (r *reconciliation) describeBrokerShortage(ctx context.Context) string {
 	if r.brokerShortage == nil {
 		message := ""
 		if brokerStates, ok := r.readBrokerStates(ctx); ok {
-			message = describeClosedBrokers(brokerStates)
+			message = describeCordonedOrDrainingBrokers(brokerStates)
 		}
 		r.brokerShortage = &message
 	}
 	return *r.brokerShortage
 }
 
-// readBrokerStates returns the observed state of the brokers, which the cluster controller publishes in a ConfigMap. It returns
-// false if there is no such ConfigMap, as for an external cluster, or if it cannot be read.
+// readBrokerStates returns the observed state of the brokers, which the cluster controller publishes in a ConfigMap (the "facts"
+// of the cluster). It returns false if there is no such ConfigMap, as for an external cluster, or if it cannot be read.
 func (r *reconciliation) readBrokerStates(ctx context.Context) (facts.Cluster, bool) {
 	if r.cluster.Kafka == nil {
 		return facts.Cluster{}, false
@@ -133,8 +133,8 @@ func (r *reconciliation) readBrokerStates(ctx context.Context) (facts.Cluster, b
 	return brokerStates, found
 }
 
-// describeClosedBrokers returns a message that names the cordoned or draining brokers, or "" if there are none.
-func describeClosedBrokers(brokerStates facts.Cluster) string {
+// describeCordonedOrDrainingBrokers returns a message that names the cordoned or draining brokers, or "" if there are none.
+func describeCordonedOrDrainingBrokers(brokerStates facts.Cluster) string {
 	var ids []int32
 	for _, b := range brokerStates.Brokers {
 		if b.Draining || b.Cordoned != nil && *b.Cordoned {

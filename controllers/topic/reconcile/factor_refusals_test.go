@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestInvalidReplicationFactorErrorDuringABrokerRestartIsNotReported(t *testing.T) {
+func TestStatusShowsNoReplicationFactorErrorWhileABrokerRestarts(t *testing.T) {
 	for name, test := range map[string]struct {
 		brokers int
 		// refused is how long Kafka refuses the factor, and wrong is whether the status should report the refusal.
@@ -79,7 +79,7 @@ func (e *env) publish(f facts.Cluster) {
 	e.CreateObject(cm)
 }
 
-func TestRefusedReplicationFactorNamesTheCordonedBrokers(t *testing.T) {
+func TestStatusListsTheCordonedBrokersWhenKafkaRejectsTheReplicationFactor(t *testing.T) {
 	brokers := func(cordoned *bool) facts.Cluster {
 		return facts.Cluster{ObservedAt: fake.Start, Brokers: []facts.Broker{{ID: 0}, {ID: 10, Cordoned: cordoned}, {ID: 2, Cordoned: cordoned}}}
 	}
@@ -127,7 +127,7 @@ func TestRefusedReplicationFactorNamesTheCordonedBrokers(t *testing.T) {
 	}
 }
 
-func TestCordonedBrokersAreLookedUpOncePerBatchAndOnlyAfterARefusedReplicationFactor(t *testing.T) {
+func TestCordonedBrokersAreLookedUpOnlyWhenKafkaRejectsTheReplicationFactor(t *testing.T) {
 	e := newEnv(t, ofAKafka)
 	e.publish(facts.Cluster{ObservedAt: fake.Start, Brokers: []facts.Broker{{ID: 0, Draining: true}}})
 	var reads []string

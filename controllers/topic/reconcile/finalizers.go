@@ -9,59 +9,61 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// removeUnusedFinalizers removes Sluice's finalizer if finalizers are disabled. Resources that are being
+// This file adds and removes Sluice's finalizer. A workItem holds the state of one KafkaTopic ("resource") in the current batch.
+
+// removeFinalizersIfDisabled removes Sluice's finalizer if finalizers are disabled. Resources that are being
 // deleted keep it until their topics are deleted.
-func (r *reconciliation) removeUnusedFinalizers(ctx context.Context) {
+func (r *reconciliation) removeFinalizersIfDisabled(ctx context.Context) {
 	if r.config.UseFinalizers {
 		return
 	}
-	var works []*work
-	for _, w := range r.works {
+	var items []*workItem
+	for _, w := range r.items {
 		switch w.decision.Action {
 		case topicplan.Pause, topicplan.Refuse, topicplan.Reconcile:
 			if hasFinalizer(w.topic) {
-				works = append(works, w)
+				items = append(items, w)
 			}
 		default:
 		}
 	}
-	r.removeFinalizers(ctx, works)
+	r.patchToRemoveFinalizer(ctx, items)
 }
 
-// addFinalizers adds Sluice's finalizer to the resources whose topics will be created, and to those that manage a topic but no
-// longer have the finalizer.
-func (r *reconciliation) addFinalizers(ctx context.Context) {
+// addMissingFinalizers adds Sluice's finalizer to the resources whose topics will be created, and to those that manage a topic
+// but no longer have the finalizer.
+func (r *reconciliation) addMissingFinalizers(ctx context.Context) {
 	if !r.config.UseFinalizers {
 		return
 	}
-	r.appendFinalizers(ctx, r.selectDescribed(func(w *work) bool {
+	r.patchToAddFinalizer(ctx, r.selectDescribedByKafka(func(w *workItem) bool {
 		return (w.plan.Create || w.managesTopic) && !hasFinalizer(w.topic)
 	}))
 }
 
-// releaseFinalizers removes Sluice's finalizer from the resources that no longer need it (canRemoveFinalizer), because their
-// topics were deleted or are to stay in Kafka.
-func (r *reconciliation) releaseFinalizers(ctx context.Context) {
-	var released, withFinalizer []*work
-	for _, w := range r.works {
-		if !w.canRemoveFinalizer || w.requeue.done {
+// finishDeletionsAndReleases removes Sluice's finalizer from the resources that no longer need it (canRemoveFinalizer), because
+// their topics were deleted or are to stay in Kafka.
+func (r *reconciliation) finishDeletionsAndReleases(ctx context.Context) {
+	var released, withFinalizer []*workItem
+	for _, w := range r.items {
+		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch {
 			continue
 		}
 		released = append(released, w)
-		if !w.deleted && hasFinalizer(w.topic) {
+		if !w.resourceGone && hasFinalizer(w.topic) {
 			withFinalizer = append(withFinalizer, w)
 		}
 	}
-	r.removeFinalizers(ctx, withFinalizer)
+	r.patchToRemoveFinalizer(ctx, withFinalizer)
 	for _, w := range released {
-		if w.requeue.done {
+		if w.requeue.skipRestOfBatch {
 			continue // the finalizer could not be removed
 		}
 		w.finish(w.decision.Reason)
 		if w.orphanCause.reason != "" {
 			r.orphans.reportOrphanedTopic(ctx, w.topic, r.cluster.ID(), w.orphanCause)
 		}
-		if w.decision.Action == topicplan.Release && !w.deleted {
+		if w.decision.Action == topicplan.Release && !w.resourceGone {
 			// The resource no longer belongs to this Kafka cluster, so drop it from the cluster's index although it still
 			// exists.
 			r.index.RemoveReleased(w.topic)
@@ -69,14 +71,14 @@ func (r *reconciliation) releaseFinalizers(ctx context.Context) {
 	}
 }
 
-// handOverTopics passes the topic of a deleted resource to its successor, which is another resource that names the same topic.
-// The successor gets the finalizer before the deleted resource loses it. Otherwise, if both resources were deleted together,
-// the successor's deletion could be missed and the topic would be left behind.
-func (r *reconciliation) handOverTopics(ctx context.Context) {
-	var needFinalizer []*work
-	successorOf := map[*work]*work{}
-	for _, w := range r.works {
-		if !w.canRemoveFinalizer || w.requeue.done || w.decision.KeptFor == (key{}) {
+// handOverTopicsToSuccessors passes the topic of a deleted resource to its successor, which is another resource that names the
+// same topic. The successor gets the finalizer before the deleted resource loses it. Otherwise, if both resources were deleted
+// together, the successor's deletion could be missed and the topic would be left behind.
+func (r *reconciliation) handOverTopicsToSuccessors(ctx context.Context) {
+	var needFinalizer []*workItem
+	successorOf := map[*workItem]*workItem{}
+	for _, w := range r.items {
+		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch || w.decision.KeptFor == (key{}) {
 			continue
 		}
 		t, known := r.index.Get(w.decision.KeptFor)
@@ -84,28 +86,28 @@ func (r *reconciliation) handOverTopics(ctx context.Context) {
 			w.retry("the resource that claims its topic was deleted", 0)
 			continue
 		}
-		successor := &work{topic: t, name: w.name}
+		successor := &workItem{topic: t, name: w.name}
 		successorOf[w] = successor
 		if r.config.UseFinalizers && t.DeletionTimestamp == nil && !hasFinalizer(t) {
 			needFinalizer = append(needFinalizer, successor)
 		}
 	}
-	r.appendFinalizers(ctx, needFinalizer)
+	r.patchToAddFinalizer(ctx, needFinalizer)
 	for w, successor := range successorOf {
-		if successor.requeue.done || !r.index.HandOver(w.name, w.managedTopicID(), successor.key()) {
+		if successor.requeue.skipRestOfBatch || !r.index.HandOver(w.name, w.managedTopicID(), successor.key()) {
 			w.retry("the resource that claims its topic changed", 0)
 		}
 	}
 }
 
-func (r *reconciliation) appendFinalizers(ctx context.Context, works []*work) {
-	r.patchAll(ctx, works, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) {
+func (r *reconciliation) patchToAddFinalizer(ctx context.Context, items []*workItem) {
+	r.patchAll(ctx, items, metrics.WriteFinalizer, func(w *workItem) (patch map[string]any, isStatus bool) {
 		return finalizerPatch(w.topic, append(slices.Clone(w.topic.Finalizers), apiv1.FinalizerTopic)), false
 	})
 }
 
-func (r *reconciliation) removeFinalizers(ctx context.Context, works []*work) {
-	r.patchAll(ctx, works, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) {
+func (r *reconciliation) patchToRemoveFinalizer(ctx context.Context, items []*workItem) {
+	r.patchAll(ctx, items, metrics.WriteFinalizer, func(w *workItem) (patch map[string]any, isStatus bool) {
 		return finalizerPatch(w.topic, otherFinalizers(w.topic)), false
 	})
 }

@@ -107,7 +107,7 @@ func TestTopicSharedByTwoKafkaTopicsExistsUntilBothAreDeletedInAnyOrder(t *testi
 	})
 }
 
-func TestSharedTopicLastsUntilItsLastKafkaTopicIsDeletedWhenChangesAreBatched(t *testing.T) {
+func TestDuplicateKafkaTopicsKeepTheirTopicWhenSeveralEditsArriveAtOnce(t *testing.T) {
 	eachPair(t, func(_ *testing.T, p *pair, events []string) {
 		for _, event := range events {
 			p.play(event)
@@ -118,7 +118,7 @@ func TestSharedTopicLastsUntilItsLastKafkaTopicIsDeletedWhenChangesAreBatched(t 
 }
 
 // The next event happens during a call to Kafka, of each kind and in each batch.
-func TestSharedTopicLastsUntilItsLastKafkaTopicIsDeletedDespiteChangesDuringKafkaCalls(t *testing.T) {
+func TestDuplicateKafkaTopicsKeepTheirTopicWhenEditedDuringAKafkaRequest(t *testing.T) {
 	for _, call := range []string{fake.DescribeTopics, fake.CreateTopics, fake.DescribeConfigs, fake.DeleteTopics} {
 		t.Run(call, func(t *testing.T) {
 			t.Parallel()
@@ -158,7 +158,7 @@ func (e *env) wantNothingHandedOut() {
 	}
 }
 
-func TestKafkaTopicThatInheritsATopicGetsTheFinalizerBeforeItsPredecessorLosesIt(t *testing.T) {
+func TestDuplicateKafkaTopicGetsAFinalizerBeforeTheOriginalIsGone(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"nothing happens":      func(*env) {},
 		"the heir is deleted":  func(e *env) { e.Delete("heir") },

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/gitops"
 )
 
-func TestGitOpsHealthIsProgressingWhileWaitingAndFailedAfterARefusal(t *testing.T) {
+func TestGitOpsToolsCanTellTemporaryErrorsFromPermanentErrors(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("shrunk", fake.Topic{ID: "old", Partitions: 4, Replicas: 1})
 	e.kafka.TopicErrs[fake.CreateTopics+" busy"] = fake.Throttled(7 * time.Second)

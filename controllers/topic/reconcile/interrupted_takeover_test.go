@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func TestDeletingAKafkaTopicKeepsATopicWhoseAdoptionNeverReachedTheStatus(t *testing.T) {
+func TestExistingTopicIsNotDeletedIfTheStatusNeverRecordedIt(t *testing.T) {
 	for name, test := range map[string]struct {
 		finalizers bool
 		// hadAnother reports that the resource managed an earlier topic of the name.

@@ -11,12 +11,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// This file reports lasting errors from Kafka in the statuses of KafkaTopics. A workItem holds the state of one KafkaTopic
+// ("resource") in the current batch.
+
 // reportLastingErrors handles KafkaTopics whose requests keep failing with temporary errors although Kafka is reachable. Once
 // that has lasted for Config.UnreachableAfter, the resource becomes not ready, with the last error as the cause. A resource
 // that is ready at its current generation keeps its status, unless its topic is known to differ from the spec.
 func (r *reconciliation) reportLastingErrors(context.Context) {
-	for _, w := range r.works {
-		if !w.requeue.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.topicDiffersFromSpec() ||
+	for _, w := range r.items {
+		// queue.Failing returns how long the resource has been failing.
+		if !w.requeue.awaitsKafka || w.resourceGone || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.topicDiffersFromSpec() ||
 			r.queue.Failing(w.key()) < r.config.UnreachableAfter {
 			continue
 		}
@@ -24,6 +28,8 @@ func (r *reconciliation) reportLastingErrors(context.Context) {
 		if w.described && w.plan.Stale == "" {
 			input = r.statusInput(w)
 		}
+		// Waiting marks the problem as one that may end by itself. WaitingStatus does that too, but would drop the warnings and
+		// what this batch has observed.
 		input.Waiting = true
 		s := topicplan.ReadyStatus(w.topic, input, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 			"the Kafka cluster %s has not completed this request for more than %s, and Sluice tries again until it does: %s",
@@ -33,7 +39,7 @@ func (r *reconciliation) reportLastingErrors(context.Context) {
 }
 
 // topicDiffersFromSpec reports whether Kafka has shown that the topic is not as desired.
-func (w *work) topicDiffersFromSpec() bool {
+func (w *workItem) topicDiffersFromSpec() bool {
 	return w.described && (w.observed == nil || !w.managesTopic || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
 		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
 }
@@ -42,7 +48,7 @@ func (w *work) topicDiffersFromSpec() bool {
 // that need a call to Kafka. Invalid resources, and resources that are ready at their current generation, keep their statuses.
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heartbeat *batch.Heartbeat, message string) {
 	state := r.newReconciliation(slices.Values(r.index.All()), cluster, heartbeat)
-	for _, w := range state.works {
+	for _, w := range state.items {
 		if state.needsKafka(w) && !topicplan.ReadyNow(w.topic) {
 			s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: message}, state.now)
 			w.setStatus(s)
@@ -53,7 +59,7 @@ func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster
 
 // needsKafka reports whether a resource needs a call to Kafka: its topic has to be deleted, or its spec is valid and has to be
 // applied.
-func (r *reconciliation) needsKafka(w *work) bool {
+func (r *reconciliation) needsKafka(w *workItem) bool {
 	if w.decision.Action != topicplan.Reconcile {
 		return w.decision.Action == topicplan.Delete
 	}

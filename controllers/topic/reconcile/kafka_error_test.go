@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestChangesAreAppliedAfterAWholeKafkaCallFails(t *testing.T) {
+func TestReconcilerTriesAgainWhenARequestToKafkaFails(t *testing.T) {
 	fail := fmt.Errorf("%w: cut", kafka.ErrUnreachable)
 	for name, inject := range map[string]func(*fake.Admin){
 		"describing topics":  func(a *fake.Admin) { a.NextDescribeTopicsErr = fail },
@@ -366,7 +366,7 @@ func TestKafkaCallThatIsNeverAnsweredIsRetriedWithBackoff(t *testing.T) {
 	}
 }
 
-func TestKafkaTopicThatInheritsATopicDoesNotReportThePreviousOwnersPartitionError(t *testing.T) {
+func TestNewOwnerOfATopicDoesNotInheritAPartitionError(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")))
 	e.turn()
@@ -413,7 +413,7 @@ func TestOverlongNameInOneKafkaTopicDoesNotBlockOtherTopics(t *testing.T) {
 	}
 }
 
-func TestStatusOfAFailingCreationIsNotRewrittenWhenAnotherKafkaTopicJoinsTheBatch(t *testing.T) {
+func TestErrorInTheStatusDoesNotDependOnTheNumberOfTopics(t *testing.T) {
 	for name, fail := range map[string]func(a *fake.Admin, call string){
 		"a creation": func(a *fake.Admin, call string) {
 			if call == fake.CreateTopics {

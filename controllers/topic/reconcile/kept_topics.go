@@ -17,31 +17,31 @@ import (
 )
 
 // This file handles the cases in which a KafkaTopic ("resource") is deleted or leaves its Kafka cluster, but its topic has to
-// stay in Kafka.
+// stay in Kafka. A workItem holds the state of one resource in the current batch.
 
-// keepUnprovenTopics handles deleted resources for which nothing proves that they manage the topic that they name. That
-// happens, for example, if the operator stopped between creating the topic and writing the status, or if Kafka's response was
-// lost.
+// keepTopicsOfUncertainOwnership handles deleted resources for which nothing proves that they manage the topic that they name.
+// That happens, for example, if the operator stopped between creating the topic and writing the status, or if Kafka's response
+// was lost.
 //
 // The topic may belong to someone else. It is therefore deleted only if it never had records and the resource has no status
 // yet. Otherwise the topic is kept, and an Event says so.
-func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
-	var works []*work
+func (r *reconciliation) keepTopicsOfUncertainOwnership(ctx context.Context) {
+	var items []*workItem
 	for _, w := range r.pendingDeletions() {
 		if !w.hasProofOfOwnership() {
-			works = append(works, w)
+			items = append(items, w)
 		}
 	}
-	if len(works) == 0 {
+	if len(items) == 0 {
 		return
 	}
-	topics, err := r.kafka.DescribeTopics(ctx, topicNames(works))
-	if !r.checkDescribeCall(ctx, works, err) {
+	topics, err := r.kafka.DescribeTopics(ctx, topicNames(items))
+	if !r.checkReadCall(ctx, items, err) {
 		return
 	}
-	var toCheck []*work
+	var toCheck []*workItem
 	partitions := map[string]int32{}
-	for _, w := range works {
+	for _, w := range items {
 		if d := topics[w.name]; r.needsRecordCheck(ctx, w, d) {
 			w.manager.TopicID = d.ID // delete by this ID, in case the topic is replaced after the check
 			toCheck, partitions[w.name] = append(toCheck, w), int32(len(d.Partitions))
@@ -51,7 +51,7 @@ func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
 		return
 	}
 	hadRecords, err := r.kafka.Written(ctx, partitions)
-	if !r.checkDescribeCall(ctx, toCheck, err) {
+	if !r.checkReadCall(ctx, toCheck, err) {
 		return
 	}
 	for _, w := range toCheck {
@@ -59,25 +59,27 @@ func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
 	}
 }
 
-// hasProofOfOwnership reports whether the status or the in-memory index shows that the resource manages its topic.
-func (w *work) hasProofOfOwnership() bool {
+// hasProofOfOwnership reports whether the status or the in-memory index shows that the resource manages its topic. w.manager is
+// set if the index lists the resource as the topic's manager. With Heir, the resource is only next in line after a deleted
+// manager, and has yet to adopt the topic.
+func (w *workItem) hasProofOfOwnership() bool {
 	return w.managedTopicID() != "" || w.manager.UID != "" && !w.manager.Heir || topicplan.ProvesOwnership(w.topic)
 }
 
 // needsRecordCheck reports whether the topic may be deleted only if it never had records. If it returns false, it has already
 // decided whether the topic is deleted, kept or retried.
-func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.TopicDescription) bool {
+func (r *reconciliation) needsRecordCheck(ctx context.Context, w *workItem, d kafka.TopicDescription) bool {
 	switch {
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.canRemoveFinalizer = true // the topic was never created
 	case kafka.IsRetriable(d.Err):
 		w.retryAwaitingKafka(d.Err.Error(), kafka.Wait(d.Err))
 	case d.Err != nil:
-		r.keepUnprovenTopic(ctx, w, d.Err.Error())
+		r.keepTopicOfUncertainOwnership(ctx, w, d.Err.Error())
 	case d.ID == "" && w.topic.Status.TopicName != "":
 		// This Kafka has no topic IDs, so the name in the status is the best possible proof, and the topic is deleted.
 	case len(w.topic.Status.Conditions) > 0:
-		r.keepUnprovenTopic(ctx, w, "its status names no topic")
+		r.keepTopicOfUncertainOwnership(ctx, w, "its status names no topic")
 	default:
 		return true
 	}
@@ -86,19 +88,19 @@ func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.
 
 // keepIfTopicHadRecords keeps the topic if it ever had records, or if that cannot be found out. After a temporary error, the
 // check is retried.
-func (r *reconciliation) keepIfTopicHadRecords(ctx context.Context, w *work, answer observed.Value[bool]) {
+func (r *reconciliation) keepIfTopicHadRecords(ctx context.Context, w *workItem, answer observed.Value[bool]) {
 	switch hadRecords, known := answer.Get(); {
 	case known && hadRecords:
-		r.keepUnprovenTopic(ctx, w, "the topic has records, or had some")
+		r.keepTopicOfUncertainOwnership(ctx, w, "the topic has records, or had some")
 	case known: // the topic never had records, so it is deleted
 	case kafka.IsRetriable(answer.Err()):
 		w.retryAwaitingKafka(answer.Err().Error(), kafka.Wait(answer.Err()))
 	default:
-		r.keepUnprovenTopic(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", answer.Err()))
+		r.keepTopicOfUncertainOwnership(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", answer.Err()))
 	}
 }
 
-func (r *reconciliation) keepUnprovenTopic(ctx context.Context, w *work, why string) {
+func (r *reconciliation) keepTopicOfUncertainOwnership(ctx context.Context, w *workItem, why string) {
 	w.canRemoveFinalizer = true
 	r.log(ctx, w, "Keeping a topic that its resource is not known to manage", "reason", why)
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, "TopicKept", "Reconcile",
@@ -107,7 +109,7 @@ func (r *reconciliation) keepUnprovenTopic(ctx context.Context, w *work, why str
 
 // releaseWithoutDeleting marks a resource for the removal of its finalizer, without deleting its topic. If the topic is kept
 // because it is protected or internal to Kafka, an Event says so, because the user may expect it to be deleted.
-func (r *reconciliation) releaseWithoutDeleting(ctx context.Context, w *work) {
+func (r *reconciliation) releaseWithoutDeleting(ctx context.Context, w *workItem) {
 	w.canRemoveFinalizer = true
 	if !w.decision.Keeps {
 		return
@@ -125,10 +127,10 @@ func (r *reconciliation) releaseWithoutDeleting(ctx context.Context, w *work) {
 // may be no other operator to report that their topics are no longer managed.
 func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 	messageByKafka := map[key]string{}
-	var works []*work
-	statuses := map[*work]apiv1.KafkaTopicStatus{}
-	for w := range r.unfinishedWithAction(topicplan.Release) {
-		if w.deleted || w.topic.DeletionTimestamp != nil || !r.hasLeftCluster(w.topic) {
+	var items []*workItem
+	statuses := map[*workItem]apiv1.KafkaTopicStatus{}
+	for w := range r.activeItemsWithAction(topicplan.Release) {
+		if w.resourceGone || w.topic.DeletionTimestamp != nil || !r.hasLeftCluster(w.topic) {
 			continue
 		}
 		k := key{Namespace: w.topic.Namespace, Name: w.topic.Labels[apiv1.LabelCluster]}
@@ -143,13 +145,13 @@ func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 		s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaNotFound, Message: fmt.Sprintf(
 			"metadata.labels[%s]: %s, and this operator does not manage this topic. Unless another one does, set the label back to %q, or to the name of another Kafka",
 			apiv1.LabelCluster, why, r.cluster.Name)}, r.now)
-		if !topicplan.SameStatus(w.topic.Status, s, r.keptFields) {
+		if !topicplan.SameStatus(w.topic.Status, s, r.statusFieldsInCRD) {
 			statuses[w] = s
-			works = append(works, w)
+			items = append(items, w)
 		}
 	}
-	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, statuses[w], r.keptFields), true
+	r.patchAll(ctx, items, metrics.WriteStatus, func(w *workItem) (patch map[string]any, isStatus bool) {
+		return statusPatch(w.topic, statuses[w], r.statusFieldsInCRD), true
 	})
 }
 
@@ -165,6 +167,7 @@ func (r *reconciliation) describeMissingKafka(ctx context.Context, k key) string
 	if k.Name == "" {
 		return "the label is missing"
 	}
+	// KafkaGone asks the API server, and returns a message if the Kafka resource is deleted or being deleted.
 	message, err := r.orphans.KafkaGone(ctx, k)
 	r.heartbeat.Beat()
 	if err != nil {

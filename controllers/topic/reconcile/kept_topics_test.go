@@ -48,7 +48,7 @@ func TestDeletingAKafkaTopicKeepsASameNamedTopicWithAnotherTopicID(t *testing.T)
 	}
 }
 
-func TestRecreatedTopicIsDeletedWithItsKafkaTopicEvenIfTheStatusWriteFailed(t *testing.T) {
+func TestTopicIsDeletedEvenIfItsNewIDIsMissingFromTheStatus(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
@@ -91,7 +91,7 @@ func TestInternalTopicIsKeptWhenItsKafkaTopicIsDeleted(t *testing.T) {
 	}
 }
 
-func TestTopicIsKeptIfItsResourceNeverManagedIt(t *testing.T) {
+func TestDeletingAKafkaTopicKeepsATopicThatItNeverManaged(t *testing.T) {
 	finalizer := func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{apiv1.FinalizerTopic} }
 	for name, edit := range map[string]func(*apiv1.KafkaTopic){
 		"paused since its creation":            annotation(apiv1.AnnotationPauseReconciliation, "true"),
@@ -238,7 +238,7 @@ func TestTopicRecreatedBySomebodyElseIsDeletedWithItsResource(t *testing.T) {
 }
 
 // A topic that existed before is deleted only with a resource that adopted it.
-func TestDeletingAKafkaTopicKeepsAnExistingTopicUnlessItWasAdopted(t *testing.T) {
+func TestPreexistingTopicIsDeletedOnlyIfTheKafkaTopicManagedIt(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit  func(*apiv1.KafkaTopic)
 		fault func(*fake.Admin)
@@ -307,7 +307,7 @@ func TestDeletingAKafkaTopicKeepsAnExistingTopicUnlessItWasAdopted(t *testing.T)
 }
 
 // Until the status is written, only the operator knows which resource manages the topic.
-func TestDeletingAKafkaTopicAfterACrashKeepsATopicThatMayBeSomebodyElses(t *testing.T) {
+func TestTopicIsNotDeletedIfAnOperatorCrashLeftItsOwnerUncertain(t *testing.T) {
 	for name, test := range map[string]struct {
 		// dies is the write during which the operator is killed.
 		dies string
@@ -372,7 +372,7 @@ func TestDeletingAKafkaTopicAfterACrashKeepsATopicThatMayBeSomebodyElses(t *test
 }
 
 // A resource that was refused manages no topic, whoever created it since.
-func TestDeletingAKafkaTopicThatNeverBecameReadyKeepsSomebodyElsesEmptyTopic(t *testing.T) {
+func TestDeletingAFailedKafkaTopicKeepsAForeignTopicOfTheSameName(t *testing.T) {
 	empty := fake.Topic{ID: "of-somebody-else", Partitions: 4, Replicas: 1, Unwritten: true}
 	for name, prepare := range map[string]func(e *env){
 		"its creation was refused, and somebody else created it": func(e *env) {
@@ -410,7 +410,7 @@ func TestDeletingAKafkaTopicThatNeverBecameReadyKeepsSomebodyElsesEmptyTopic(t *
 	}
 }
 
-func TestMissingTopicIsCreatedAgainWithAWarningForSevenDays(t *testing.T) {
+func TestStatusWarnsForSevenDaysWhenAMissingTopicIsRecreated(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"at once":                         func(*env) {},
 		"after Kafka refused it at first": func(e *env) { e.kafka.TopicErrs[fake.CreateTopics+" orders"] = fake.ErrNotAuthorized },

@@ -18,6 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
+// This file lets the deletion of a KafkaTopic finish if its topic cannot be deleted, because Kafka is gone or unreachable. A
+// workItem holds the state of one KafkaTopic ("resource") in the current batch.
+
 // orphanCause says why a topic is orphaned: it is left in Kafka although it should have been deleted with its KafkaTopic.
 type orphanCause struct {
 	// reason is one of the Orphan constants of the metrics.
@@ -30,8 +33,8 @@ type orphanCause struct {
 // being deleted. Otherwise the KafkaTopics and their namespaces would wait forever for Kafka. It reads the Kafka resource at
 // most once per batch.
 func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
-	works := r.pendingDeletions()
-	if len(works) == 0 || r.cluster.Kafka == nil {
+	items := r.pendingDeletions()
+	if len(items) == 0 || r.cluster.Kafka == nil {
 		return
 	}
 	goneMessage, err := r.orphans.KafkaGone(ctx, *r.cluster.Kafka)
@@ -44,17 +47,17 @@ func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
 	if goneMessage == "" {
 		return
 	}
-	for _, w := range works {
+	for _, w := range items {
 		// A finalizer that Sluice did not add stays. Strimzi's topic operator uses the same finalizer name, and may still be
 		// running.
-		if w.deleted || topicplan.OwnsFinalizer(w.topic) {
+		if w.resourceGone || topicplan.OwnsFinalizer(w.topic) {
 			w.canRemoveFinalizer, w.orphanCause = true, orphanCause{metrics.OrphanKafkaGone, goneMessage}
 		}
 	}
 }
 
-// Orphans decides which topics stay in Kafka although their resources are deleted. It is used for
-// one batch.
+// Orphans is a helper that decides which topics stay in Kafka although their resources are deleted, removes the finalizers of
+// those resources, and reports the orphaned topics. It is used for one batch.
 type Orphans struct {
 	config *Config
 	// namespaces caches the namespaces that have been read.
@@ -115,6 +118,8 @@ func (o *Orphans) ReportMissingKafka(ctx context.Context, t *apiv1.KafkaTopic, g
 	return err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err)
 }
 
+// reportOrphanedTopic counts and logs an orphaned topic, and records an Event. The topic's name is ClaimedName: status.topicName,
+// or else the name that the spec asks for.
 func (o *Orphans) reportOrphanedTopic(ctx context.Context, t *apiv1.KafkaTopic, cluster string, why orphanCause) {
 	o.config.Metrics.Orphaned(cluster, why.reason)
 	ctrl.LoggerFrom(ctx).Info("Left a topic in Kafka", "kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why.message)
@@ -128,7 +133,7 @@ func (o *Orphans) reportOrphanedTopic(ctx context.Context, t *apiv1.KafkaTopic, 
 // (NamespaceLifecycle in Kubernetes' admission plugins). If the namespace cannot be read, it returns false, so the Event is
 // attempted.
 func (o *Orphans) isNamespaceTerminating(ctx context.Context, name string) bool {
-	if o.config.Namespaced {
+	if o.config.Namespaced { // the operator has no permission to read Namespaces
 		return false
 	}
 	ns := o.readNamespace(ctx, name)
@@ -153,8 +158,9 @@ func (r *reconciliation) orphanIfKafkaUnreachable(ctx context.Context) {
 		return
 	}
 	allowedByNamespace := map[string]bool{}
-	for _, w := range r.works {
-		if w.decision.Action != topicplan.Delete || !w.requeue.unanswered {
+	for _, w := range r.items {
+		// Skip all but the deletions that Kafka did not answer, which are those that are queued again without their own backoff.
+		if w.decision.Action != topicplan.Delete || !w.requeue.withoutOwnBackoff {
 			continue
 		}
 		orphan, known := allowedByNamespace[w.topic.Namespace]
@@ -175,7 +181,7 @@ func (r *reconciliation) orphanIfKafkaUnreachable(ctx context.Context) {
 // namespace's annotation sluice.dev/on-unreachable decides. If the annotation is absent or cannot be read, the operator's flag
 // --on-unreachable decides.
 func (o *Orphans) mayOrphanWhenUnreachable(ctx context.Context, name string) bool {
-	if o.config.Namespaced {
+	if o.config.Namespaced { // the operator has no permission to read Namespaces
 		return o.config.OrphanUnreachable
 	}
 	ns := o.readNamespace(ctx, name)

@@ -112,7 +112,7 @@ func TestOrphaningATopicRecordsNoEventInATerminatingNamespace(t *testing.T) {
 	}
 }
 
-func TestKafkaResourceIsReadOncePerBatchAndOnlyForDeletions(t *testing.T) {
+func TestKafkaResourceIsReadOnlyOnceWhenSeveralTopicsAreDeleted(t *testing.T) {
 	e := newEnv(t, ofAKafka)
 	for i := range 5 {
 		e.Create(aTopic(fmt.Sprintf("t%d", i)))
@@ -176,7 +176,7 @@ func TestDeletedKafkaTopicStopsWaitingForAnUnreachableKafkaOnlyIfOrphaningIsEnab
 	}
 }
 
-func TestNamespaceIsReadOncePerBatchWhenTopicsAreOrphaned(t *testing.T) {
+func TestNamespaceIsReadOnlyOnceWhenDeletionsGiveUpOnUnreachableKafka(t *testing.T) {
 	e := newEnv(t)
 	e.CreateNamespace(apiv1.OnUnreachableOrphan)
 	e.Create(aTopic("t0"), aTopic("t1"))

@@ -7,10 +7,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
+// This file adds partitions to existing topics. A workItem holds the state of one KafkaTopic ("resource") in the current batch.
+
 // addPartitions raises the partition count of the batch's topics that have fewer partitions than their KafkaTopics ask for.
 func (r *reconciliation) addPartitions(ctx context.Context) {
-	works := r.selectManaged(func(w *work) bool { return w.plan.GrowTo > 0 })
-	for _, w := range r.requestPartitions(ctx, works, r.kafka.CreatePartitions) {
+	items := r.selectManaged(func(w *workItem) bool { return w.plan.GrowTo > 0 })
+	for _, w := range r.requestPartitions(ctx, items, r.kafka.CreatePartitions) {
 		r.log(ctx, w, "Added partitions", "from", w.observed.Partitions, "to", w.plan.GrowTo)
 		// Remember the new count, because brokers may show the old count for a while.
 		w.recentWrites.At, w.recentWrites.Deleted, w.recentWrites.ID, w.recentWrites.Partitions =
@@ -20,24 +22,24 @@ func (r *reconciliation) addPartitions(ctx context.Context) {
 	}
 }
 
-// requestPartitions asks Kafka for the planned partition counts, and returns the elements of works whose requests were
+// requestPartitions asks Kafka for the planned partition counts, and returns the items whose requests were
 // accepted. call either adds the partitions or only validates the request.
-func (r *reconciliation) requestPartitions(ctx context.Context, works []*work,
-	call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
-	if len(works) == 0 {
+func (r *reconciliation) requestPartitions(ctx context.Context, items []*workItem,
+	call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*workItem {
+	if len(items) == 0 {
 		return nil
 	}
-	totals := make([]kafka.PartitionGrowth, len(works))
-	for i, w := range works {
+	totals := make([]kafka.PartitionGrowth, len(items))
+	for i, w := range items {
 		totals[i] = kafka.PartitionGrowth{Name: w.name, Total: w.plan.GrowTo}
 	}
 	answers, err := call(ctx, totals)
-	answers, ok := r.topicErrors(ctx, works, "adding partitions to", answers, err)
+	answers, ok := r.topicErrors(ctx, items, "adding partitions to", answers, err)
 	if !ok {
 		return nil
 	}
-	var accepted []*work
-	for _, w := range works {
+	var accepted []*workItem
+	for _, w := range items {
 		switch err := answers[w.name]; {
 		case err == nil:
 			accepted = append(accepted, w)
@@ -47,9 +49,9 @@ func (r *reconciliation) requestPartitions(ctx context.Context, works []*work,
 			// description still shows the same partition count.
 			w.recentWrites.GrowthRefused, w.recentWrites.GrowthError = w.observed.Partitions, err.Error()
 			r.saveRecentWrites(w)
-			w.continueAndRetry(err)
-		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.factorMayFitSoon(ctx, w, err):
-			w.continueAndRetry(err)
+			w.retryLaterButStayInBatch(err)
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.isFactorRefusalTemporary(ctx, w, err):
+			w.retryLaterButStayInBatch(err)
 		default:
 			w.faults.partitions = r.explainRefusal(ctx, w, err)
 		}
@@ -59,6 +61,6 @@ func (r *reconciliation) requestPartitions(ctx context.Context, works []*work,
 
 // hasUnconfirmedPartitionRefusal reports whether Kafka refused new partitions in this batch, and it is not known yet whether
 // the refusal is real or was caused by an outdated description.
-func (w *work) hasUnconfirmedPartitionRefusal() bool {
+func (w *workItem) hasUnconfirmedPartitionRefusal() bool {
 	return w.plan.GrowTo > 0 && w.recentWrites.GrowthError != ""
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 )
 
+// This file reads and patches Kubernetes objects. A workItem holds the state of one KafkaTopic ("resource") in the current batch.
+
 const (
 	// maxConcurrentRequests is how many requests to the API server a batch makes at the same time.
 	maxConcurrentRequests = 16
@@ -26,23 +28,28 @@ const (
 // patchAll patches KafkaTopics concurrently. patchOf returns a resource's merge patch, and whether it is for the status
 // subresource. writeKind names the write in metrics and logs. If a patch fails, for example because the resource has changed
 // since it was read, the rest of the batch skips that resource, and it is queued again.
-func (r *reconciliation) patchAll(ctx context.Context, works []*work, writeKind string,
-	patchOf func(*work) (patch map[string]any, isStatus bool)) {
-	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(works), func(i int) {
-		w := works[i]
+func (r *reconciliation) patchAll(ctx context.Context, items []*workItem, writeKind string,
+	patchOf func(*workItem) (patch map[string]any, isStatus bool)) {
+	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(items), func(i int) {
+		w := items[i]
 		data, isStatus := patchOf(w)
 		start := r.config.Clock.Now()
 		patched, err := patch(ctx, r.config.Client, w.key(), data, isStatus)
 		r.config.Metrics.KubernetesWrite(r.cluster.ID(), writeKind, r.config.Clock.Since(start), err)
 		r.heartbeat.Beat()
 		if err == nil {
+			// Update the in-memory index of KafkaTopics at once, so that the next batch does not depend on the watch to see this
+			// write.
 			r.index.PutWritten(patched)
 			w.topic = patched
 			return
 		}
-		if !isStatus && w.handleRefusedAnnotation(err) {
+		// When a resource adopts a topic, the patch may add an annotation that lists configs to leave unchanged. If admission
+		// rejects that annotation, a retry would not help.
+		if !isStatus && w.handleRefusedAdoptionAnnotation(err) {
 			return
 		}
+		// Retry after the resource's usual backoff. The 0 asks for no additional minimum wait.
 		w.retry(fmt.Sprintf("writing its %s: %v", writeKind, err), 0)
 		w.writeConflict = apierrors.IsConflict(err)
 		log := ctrl.LoggerFrom(ctx).WithValues("kafkaTopic", w.key().String(), "write", writeKind)
@@ -53,7 +60,7 @@ func (r *reconciliation) patchAll(ctx context.Context, works []*work, writeKind 
 		}
 	})
 	if err := ctx.Err(); err != nil {
-		for _, w := range works {
+		for _, w := range items {
 			w.retry(err.Error(), 0) // some patches may not have been sent
 		}
 	}

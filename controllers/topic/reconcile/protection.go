@@ -20,7 +20,9 @@ import (
 
 // Some config changes make Kafka delete records, such as a shorter retention.ms. This file holds such changes back if the topic
 // is protected, which a KafkaTopic requests with the annotation sluice.dev/deletion-policy: protect. For any other topic, the
-// changes are applied and reported in an Event.
+// changes are applied and reported in an Event. Several KafkaTopics can name the same topic, and any of them can protect it. A
+// workItem holds the state of one KafkaTopic in the current batch, and its field protectedBy is the KafkaTopic that protects its
+// topic, or nil.
 
 // Reasons of the Events that are recorded whenever Sluice deletes records.
 const (
@@ -28,20 +30,21 @@ const (
 	reasonTopicDeleted   = "TopicDeleted"
 )
 
-// checkedWrite is a request to change the configs of one topic that has passed checkWrite. alterConfigs accepts only such
-// requests.
+// checkedWrite is a request to change the configs of one topic that has passed checkWriteForRecordLoss. alterConfigs accepts only
+// such requests.
 type checkedWrite struct {
-	work *work
+	item *workItem
 	ops  []topicplan.ConfigOp
 	// losses are the changes among ops that can delete records. There are none if the topic is protected.
 	losses []loss.Change
 }
 
-// checkWrite finds the config changes in ops that can delete records, by comparing them with the topic's current values.
-// Normally these changes stay in write, and are listed in write.losses. If the topic is protected, they are left out of write
-// and returned in heldBack.
-func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicplan.ConfigOp) (write checkedWrite, heldBack []loss.Change) {
-	write = checkedWrite{work: w, ops: ops}
+// checkWriteForRecordLoss finds the config changes in ops that can delete records, by comparing them with the topic's current
+// values. Normally these changes stay in write, and are listed in write.losses. If the topic is protected, they are left out of
+// write and returned in heldBack.
+func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workItem,
+	ops []topicplan.ConfigOp) (write checkedWrite, heldBack []loss.Change) {
+	write = checkedWrite{item: w, ops: ops}
 	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.Configs, op.Name) })
 	if len(ops) == 0 {
 		return write, nil
@@ -63,9 +66,9 @@ func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicpla
 	return write, heldBack
 }
 
-// cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the
-// changes that this batch has already made.
-func (w *work) cleanupConfigs() observed.TopicConfigs {
+// cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the changes
+// that this batch has already made. Own marks a value that is set on the topic instead of being inherited.
+func (w *workItem) cleanupConfigs() observed.TopicConfigs {
 	configs := make(observed.TopicConfigs, len(loss.Configs))
 	for _, name := range loss.Configs {
 		if e, shown := w.configEntries[name]; shown && !e.Sensitive {
@@ -98,11 +101,11 @@ func (r *reconciliation) brokerDefaults(ctx context.Context) effective.Brokers {
 func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite) (map[string]error, error) {
 	changes := make([]kafka.TopicConfigChange, len(writes))
 	for i, write := range writes {
-		changes[i] = configChange(write.work, write.ops)
+		changes[i] = configChange(write.item, write.ops)
 	}
 	answers, err := r.kafka.AlterTopicConfigs(ctx, changes)
 	for _, write := range writes {
-		w, answer := write.work, cmp.Or(err, answers[write.work.name])
+		w, answer := write.item, cmp.Or(err, answers[write.item.name])
 		if answer == nil {
 			w.appliedOps = append(w.appliedOps, write.ops...)
 		}
@@ -116,7 +119,7 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 // reportLoss records an Event that a request has deleted records. answer is the request's error, or nil. If Kafka refused the
 // request, nothing is recorded. After any other error, such as a timeout, the Event is recorded: the request may have been
 // applied, and a later batch would then find nothing to report.
-func (r *reconciliation) reportLoss(w *work, reason string, answer error, message string) {
+func (r *reconciliation) reportLoss(w *workItem, reason string, answer error, message string) {
 	_, answered := errors.AsType[*kafka.Error](answer)
 	switch {
 	case answer == nil:
@@ -129,8 +132,9 @@ func (r *reconciliation) reportLoss(w *work, reason string, answer error, messag
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", message)
 }
 
-// reportHeldBack says in the status which changes are not applied, and how the user can proceed.
-func (r *reconciliation) reportHeldBack(w *work, reason string, heldBack []loss.Change) {
+// reportHeldBack says in the status which changes are not applied, and how the user can proceed. A message reads, for example,
+// "... the value in Kafka drops from 7 days to 1 day, and Kafka will delete older records. To keep the records, ...".
+func (r *reconciliation) reportHeldBack(w *workItem, reason string, heldBack []loss.Change) {
 	protector := ""
 	if protectedBy := w.protectedBy; protectedBy != nil && protectedBy.UID != w.topic.UID {
 		protector = fmt.Sprintf(" from KafkaTopic %s/%s", protectedBy.Namespace, protectedBy.Name)

@@ -26,7 +26,7 @@ func withoutConfig(t *apiv1.KafkaTopic) { t.Spec.Config = nil }
 
 func unprotected(t *apiv1.KafkaTopic) { delete(t.Annotations, apiv1.AnnotationDeletionPolicy) }
 
-func TestChangeThatDeletesRecordsIsHeldBackUntilProtectionIsLifted(t *testing.T) {
+func TestRetentionIsNotShortenedUntilDeletionProtectionIsRemoved(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", protected, config("retention.ms", oneDay)))
 	e.settle()
@@ -57,7 +57,7 @@ func TestChangeThatDeletesRecordsIsHeldBackUntilProtectionIsLifted(t *testing.T)
 	}
 }
 
-func TestRetentionOfAProtectedTopicIsResetOnlyIfNoBrokersDefaultIsShorter(t *testing.T) {
+func TestDeletionProtectionPreventsResettingRetentionToAShorterDefault(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(*fake.Admin)
 		held    bool
@@ -85,7 +85,7 @@ func TestRetentionOfAProtectedTopicIsResetOnlyIfNoBrokersDefaultIsShorter(t *tes
 	}
 }
 
-func TestRetentionBelowAnyBrokersDefaultIsNotSetOnAProtectedTopic(t *testing.T) {
+func TestDeletionProtectionRejectsARetentionIfOneBrokerHasALongerDefault(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.OptionsOfBroker = map[int32]map[string]string{2: {"log.retention.ms": "-1"}}
 	e.Create(aTopic("orders", protected))
@@ -121,7 +121,7 @@ func TestProtectedTopicGetsNeitherCompactionNorShorterRetentionWhenBothAreReques
 	e.wantOptions("orders", nil)
 }
 
-func TestDeletionProtectionOnAnUnmanagedKafkaTopicAlsoBindsOthersNamingItsTopic(t *testing.T) {
+func TestDeletionProtectionAppliesEvenIfAnotherKafkaTopicManagesTheTopic(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("manager", topicName("orders"), config("retention.ms", "-1")))
 	e.settle()
@@ -138,7 +138,7 @@ func TestDeletionProtectionOnAnUnmanagedKafkaTopicAlsoBindsOthersNamingItsTopic(
 	}
 }
 
-func TestRetentionEqualToTheDefaultIsSetOnAProtectedTopicBeforeItsStatusIsWritten(t *testing.T) {
+func TestInheritedRetentionIsSetExplicitlyBeforeAProtectedTopicBecomesReady(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.cluster.Kafka = &types.NamespacedName{Namespace: "ns", Name: "east"} })
 	e.Create(aTopic("orders", protected))
 	e.settle()
@@ -155,7 +155,7 @@ func TestRetentionEqualToTheDefaultIsSetOnAProtectedTopicBeforeItsStatusIsWritte
 	e.WantReady("orders")
 }
 
-func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
+func TestDeletingATopicEmitsExactlyOneEvent(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.settle()

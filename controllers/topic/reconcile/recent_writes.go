@@ -45,12 +45,14 @@ func (r *recentWrites) load(name string, t *apiv1.KafkaTopic, now time.Time) top
 		return topicplan.RecentWrites{} // even if removeExpired has not removed the entry yet
 	}
 	entry.Writes = maps.Clone(entry.Writes)
+	// A replication factor change that Sluice has started is remembered only until the status has its session ID, which
+	// identifies the change.
 	if entry.Begun != nil && entry.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
-		entry.Begun = nil // the status already shows this replication factor change
+		entry.Begun = nil
 	}
 	resourceChanged := entry.uid != t.UID || entry.generation != t.Generation
 	if resourceChanged {
-		entry.GrowthRefused, entry.GrowthError = 0, ""
+		entry.GrowthRefused, entry.GrowthError = 0, "" // forget that Kafka refused to add partitions
 	}
 	maps.DeleteFunc(entry.Writes, func(_ string, w topicplan.Write) bool {
 		return resourceChanged && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
@@ -104,6 +106,6 @@ func (r *recentWrites) recordPinAccepted(config string) {
 }
 
 // saveRecentWrites stores a topic's recent writes immediately, so that they survive if the rest of the batch fails.
-func (r *reconciliation) saveRecentWrites(w *work) {
+func (r *reconciliation) saveRecentWrites(w *workItem) {
 	r.recentWrites.store(w.name, w.topic, w.recentWrites, r.now)
 }

@@ -34,7 +34,8 @@ type Config struct {
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
-	Schema   *StatusSchema
+	// Schema knows which optional status fields the installed KafkaTopic CRD has.
+	Schema *StatusSchema
 
 	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
@@ -48,7 +49,8 @@ type Config struct {
 	Namespaced bool
 	// ResyncInterval is how often every topic is reconciled.
 	ResyncInterval time.Duration
-	// UnreachableAfter is how long Kafka may take to complete a request before the statuses of waiting resources report it.
+	// UnreachableAfter is how long Kafka may take to complete a request before the affected resources become not ready, with the
+	// error in their statuses.
 	UnreachableAfter time.Duration
 	// OrphanUnreachable lets the deletion of a resource finish without deleting its topic once Kafka has been unreachable for
 	// OrphanAfter. The annotation sluice.dev/on-unreachable of a namespace takes precedence.
@@ -58,11 +60,13 @@ type Config struct {
 
 // Reconciler reconciles the topics of one Kafka cluster. Between batches, it remembers the writes that Kafka may not show yet.
 type Reconciler struct {
-	config         *Config
-	index          *index.Index
-	queue          *batch.Queue[key]
-	monitor        Monitor
-	recentWrites   *recentWrites
+	config *Config
+	index  *index.Index
+	queue  *batch.Queue[key]
+	// monitor is told whether Kafka answers, and reacts to outages.
+	monitor      Monitor
+	recentWrites *recentWrites
+	// factorRefusals remembers since when Kafka has answered INVALID_REPLICATION_FACTOR for a topic.
 	factorRefusals *factorRefusals
 }
 
@@ -82,14 +86,15 @@ type Result struct {
 }
 
 // Batch reconciles a batch of KafkaTopics, and queues those that have to be tried again. Each KafkaTopic gets a work item (type
-// work) that holds its state. The functions listed below run in order, and each handles all work items that concern it.
+// workItem) that holds its state. The functions listed below run in order, and each handles all work items that concern it.
 func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedName], cluster connection.Cluster,
 	clients connection.Clients, heartbeat *batch.Heartbeat) Result {
+	// Subjects yields each KafkaTopic of the batch, with what the in-memory index knows about it.
 	state := r.newReconciliation(r.index.Subjects(b), cluster, heartbeat)
 	defer state.recycleWorkItems()
 	state.kafka, state.engine, state.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
 	for _, step := range []func(context.Context){
-		state.removeUnusedFinalizers,
+		state.removeFinalizersIfDisabled,
 		// Resources that need nothing from Kafka come first: they must not wait for a Kafka that
 		// does not answer.
 		state.decideWithoutKafka,
@@ -97,21 +102,21 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		// name.
 		state.confirmDeletions,
 		state.orphanIfKafkaGone,
-		state.keepUnprovenTopics,
+		state.keepTopicsOfUncertainOwnership,
 		state.deleteTopics,
 		state.orphanIfKafkaUnreachable,
-		state.handOverTopics,
+		state.handOverTopicsToSuccessors,
 		state.reportUnknownClusters,
-		state.releaseFinalizers,
+		state.finishDeletionsAndReleases,
 		// The progress of replication factor changes is read before the topics are described. If a change is reported as
 		// finished, the description then already shows its result.
 		state.pollReplicas,
 		state.describeTopics,
-		state.decideOwners,
+		state.decideManagers,
 		state.listReassignments,
 		state.planChanges,
 		// The finalizer is added before the topic is created, because the resource's deletion could otherwise go unnoticed.
-		state.addFinalizers,
+		state.addMissingFinalizers,
 		state.createTopics,
 		// An existing topic is adopted only if Kafka would accept the planned changes. It is changed only after the resource's
 		// status names it.
@@ -125,8 +130,8 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		state.decideStatuses,
 		state.reportLastingErrors,
 		state.writeStatuses,
-		state.recordCreatedTopicsAfterRename,
-		state.pinInheritedConfigs,
+		state.recordCreatedTopicsIfSpecNameChanged,
+		state.setInheritedConfigsExplicitly,
 		state.recordManagers,
 	} {
 		step(ctx)
@@ -138,10 +143,12 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 
 // recordMetrics counts and logs the outcomes of the batch. It also drops the remembered writes that have expired.
 func (r *reconciliation) recordMetrics(ctx context.Context, b batch.Batch[key]) {
+	// b.SetAside counts the KafkaTopics that had to wait for a later batch, because their topic was already being reconciled.
+	// b.Left counts the KafkaTopics that remain in the queue.
 	counts := metrics.Reconciliations{Locked: b.SetAside}
-	for _, w := range r.works {
+	for _, w := range r.items {
 		switch {
-		case w.requeue.retry, w.requeue.unanswered:
+		case w.requeue.retry, w.requeue.withoutOwnBackoff:
 			counts.Retried++
 		case w.failed:
 			counts.Failed++
@@ -159,8 +166,8 @@ func (r *reconciliation) recordMetrics(ctx context.Context, b batch.Batch[key]) 
 
 // decideWithoutKafka completes the resources that need no call to Kafka.
 func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
-	for _, w := range r.works {
-		if w.requeue.done {
+	for _, w := range r.items {
+		if w.requeue.skipRestOfBatch {
 			continue
 		}
 		var s apiv1.KafkaTopicStatus
@@ -199,7 +206,7 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 
 // planChanges plans the changes of the described topics.
 func (r *reconciliation) planChanges(ctx context.Context) {
-	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
 		if !w.described {
 			continue
 		}

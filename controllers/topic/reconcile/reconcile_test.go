@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-func TestNewTopicIsCreatedWithItsSettingsAndReported(t *testing.T) {
+func TestNewTopicIsCreatedFromTheSpecAndShownInTheStatus(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(3), replicas(2), config("retention.ms", "1e6"), config("cleanup.policy", `["compact","delete"]`)))
 	e.turn()
@@ -89,7 +89,7 @@ func TestChangedConfigsAreSetAndRemovedConfigsAreDeleted(t *testing.T) {
 	e.wantCalls(e.resync(), fake.DescribeTopics, fake.DescribeConfigs)
 }
 
-func TestReplicationThrottleConfigsAreKept(t *testing.T) {
+func TestReplicationThrottleIsNotRemovedWhenDriftIsCorrected(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestConfigsInTheKeptConfigAnnotationOfAnEarlierSluiceVersionAreNotReset(t *testing.T) {
+func TestUpgradeDoesNotResetConfigsThatAnEarlierVersionPreserved(t *testing.T) {
 	released := stored.Objects[apiv1.KafkaTopic](t, stored.Third, "kept-config.jsonl")[0]
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{ID: "id-orders", Partitions: 1, Replicas: 1, Config: compacted()})

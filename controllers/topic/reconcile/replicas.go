@@ -12,7 +12,8 @@ import (
 )
 
 // This file changes the replication factor of existing topics. The replicas are moved in the background by the cluster's engine
-// (connection.Engine), which gives each change a session ID. A batch only starts changes and polls their progress.
+// (connection.Engine), which gives each change a session ID. A batch only starts changes and polls their progress. A workItem
+// holds the state of one KafkaTopic ("resource") in the current batch.
 
 // ChangeInterval is how often a topic is checked, and its progress written to the status, while
 // its replication factor changes.
@@ -28,20 +29,20 @@ func (r *reconciliation) pollReplicas(ctx context.Context) {
 	if r.engine == nil || r.kafkaUnreachable {
 		return
 	}
-	works, sessions := []*work(nil), map[string]string{}
-	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+	items, sessions := []*workItem(nil), map[string]string{}
+	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
 		if session := topicplan.Session(w.recentWrites.Change(w.topic)); session != "" {
-			works, sessions[w.name] = append(works, w), session
+			items, sessions[w.name] = append(items, w), session
 		}
 	}
-	if len(works) == 0 {
+	if len(items) == 0 {
 		return
 	}
 	engineCtx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	answers, err := r.engine.PollReplicas(engineCtx, sessions)
 	r.heartbeat.Beat()
-	for _, w := range works {
+	for _, w := range items {
 		switch progress, answered := answers[w.name]; {
 		case err != nil:
 			w.progressError = describeEngineError(fmt.Errorf("reading the progress of the change of the replication factor: %w", err))
@@ -62,27 +63,27 @@ func describeEngineError(err error) string {
 // listReassignments reads the reassignments in progress, in one call. It asks only about topics whose replication factor
 // differs from the spec or is being changed, and makes no call if there are none.
 func (r *reconciliation) listReassignments(ctx context.Context) {
-	var works []*work
-	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+	var items []*workItem
+	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
 		if w.described && topicplan.AsksForReassignments(w.desired, w.observed, w.recentWrites.Change(w.topic), r.engine != nil) {
-			works = append(works, w)
+			items = append(items, w)
 		}
 	}
-	if len(works) == 0 || r.kafkaUnreachable {
+	if len(items) == 0 || r.kafkaUnreachable {
 		return
 	}
-	reassignments, err := r.kafka.Reassignments(ctx, topicNames(works))
+	reassignments, err := r.kafka.Reassignments(ctx, topicNames(items))
 	r.heartbeat.Beat()
 	if errors.Is(err, kafka.ErrUnreachable) {
-		r.checkDescribeCall(ctx, works, err)
+		r.checkReadCall(ctx, items, err) // handles the outage, and queues the topics again
 		return
 	}
-	for _, w := range works {
+	for _, w := range items {
 		switch {
 		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // a Kafka without this API has no reassignments
 			w.observed.MovingKnown, w.observed.Moving = true, targetReplicaCounts(reassignments[w.name])
 		case kafka.IsRetriable(err):
-			w.continueAndRetry(err)
+			w.retryLaterButStayInBatch(err)
 		default:
 			w.faults.replicas = kafkaProblem(err)
 		}
@@ -101,7 +102,7 @@ func targetReplicaCounts(partitions []observed.Partition) map[int32]int {
 }
 
 // decideReplicas plans the next action for a topic's replication factor, and cancels a change that is no longer wanted.
-func (r *reconciliation) decideReplicas(ctx context.Context, w *work) {
+func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
 	if w.observed == nil {
 		w.replicasPlan = topicplan.ReplicasPlan{} // the topic will be created with the desired replication factor
 		return
@@ -116,6 +117,7 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *work) {
 	}
 	w.replicasPlan = topicplan.DecideReplicas(topicplan.ReplicasInput{
 		Current: currentChange, Desired: w.desired.Replicas, Observed: w.observed,
+		// cluster.NoEngine is the message that tells the user why the cluster has no engine.
 		Engine: r.engine != nil, NoEngine: r.cluster.NoEngine,
 		Progress: w.progress, Fault: w.progressError,
 	})
@@ -131,20 +133,21 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *work) {
 
 // changeReplicas makes the engine start the planned changes: one call for the whole batch.
 func (r *reconciliation) changeReplicas(ctx context.Context) {
-	works := r.selectManaged(func(w *work) bool { return w.replicasPlan.Start })
-	if len(works) == 0 {
+	items := r.selectManaged(func(w *workItem) bool { return w.replicasPlan.Start })
+	if len(items) == 0 {
 		return
 	}
-	targets := make(map[string]int16, len(works))
-	for _, w := range works {
+	targets := make(map[string]int16, len(items))
+	for _, w := range items {
 		targets[w.name] = w.desired.Replicas
 	}
 	engineCtx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	answers, err := r.engine.ChangeReplicas(engineCtx, targets)
 	r.heartbeat.Beat()
+	// Notify the monitor, so that the new changes are driven in the background.
 	r.monitor.ReplicasChanging()
-	for _, w := range works {
+	for _, w := range items {
 		started, answered := answers[w.name]
 		switch {
 		case err != nil:
@@ -165,7 +168,7 @@ func (r *reconciliation) changeReplicas(ctx context.Context) {
 }
 
 // requeueForReplicas schedules a topic whose replication factor is changing to be reconciled again before the next resync.
-func (w *work) requeueForReplicas() {
+func (w *workItem) requeueForReplicas() {
 	if !w.managesTopic && w.replicasPlan.Start {
 		return // the change cannot start until the resource has adopted the existing topic
 	}
@@ -175,6 +178,6 @@ func (w *work) requeueForReplicas() {
 			w.requeue.delay = ChangeInterval
 		}
 	case topicplan.AfterBackoff:
-		w.requeue.retryAfterReporting = true
+		w.requeue.retryAfterStatusWrite = true
 	}
 }

@@ -264,7 +264,7 @@ func TestReplicationFactorChangeIsNotStartedTwiceIfTheStatusWriteFails(t *testin
 	e.wantBegun(map[string]int16{"orders": 3})
 }
 
-func TestStatusShowsAStartedReplicationFactorChangeWhileAPartitionIncreaseIsThrottled(t *testing.T) {
+func TestStatusShowsANewReplicationFactorChangeEvenIfAnotherRequestMustBeRetried(t *testing.T) {
 	e := changing(t, "orders")
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.Throttled(time.Minute)
 	e.Change("orders", partitions(2))
@@ -275,7 +275,7 @@ func TestStatusShowsAStartedReplicationFactorChangeWhileAPartitionIncreaseIsThro
 	}
 }
 
-func TestNewReplicationFactorWaitsForTheRunningChange(t *testing.T) {
+func TestSecondReplicationFactorChangeWaitsUntilTheFirstIsDone(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.engine.TakeChanges()
@@ -347,7 +347,7 @@ func TestFailureToListReassignmentsBlocksAReplicationFactorChangeButNotConfigCha
 	e.wantChange("orders", session(1, ""))
 }
 
-func TestStatusExplainsWhyTheReplicationFactorCannotBeChangedInACluster(t *testing.T) {
+func TestStatusExplainsWhyWhenChangingTheReplicationFactorIsNotEnabled(t *testing.T) {
 	withCruiseControl, _ := connection.ClusterOf(fake.Kafka("k", func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }))
 	for why, want := range map[string]string{
 		"": "nothing changes replication factors", connection.NoEngineExternal: "replicasEngine: builtin",
@@ -382,7 +382,7 @@ func TestReplicationFactorChangeIsNotPolledForPausedOrUnmanagedKafkaTopics(t *te
 	e.wantChange("orders", nil)
 }
 
-func TestOneConfigWriteTimeoutIsNotReportedWhileAReplicationFactorChangeIsPending(t *testing.T) {
+func TestFirstTimeoutIsNotReportedEvenAfterEarlierUnrelatedRetries(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.Errs["orders"] = errors.New("a broker is cordoned")
 	for range 50 {
@@ -406,7 +406,7 @@ func TestOneConfigWriteTimeoutIsNotReportedWhileAReplicationFactorChangeIsPendin
 	}
 }
 
-func TestStatusKeepsTheReplicasChangeSessionIDWhileDescribeConfigsTimesOut(t *testing.T) {
+func TestStatusStillShowsAnOngoingReplicationFactorChangeWhenKafkaTimesOut(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
 	e.move("orders", 3)

@@ -19,22 +19,26 @@ import (
 // Observe stores a new state of a resource, and queues it if it has to be reconciled. initial is true for the informer's first
 // list. Those resources get the low priority of a resync, unless they have an unreconciled change.
 func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
-	update, isNew := r.index.Put(t, false)
+	const hasLeftCluster = false
+	update, isNewVersion := r.index.Put(t, hasLeftCluster)
 	switch {
-	case !isNew:
+	case !isNewVersion:
 		return
 	case update.Old == nil && initial && !index.Urgent(t):
 		r.queue.Add(batch.Resync, client.ObjectKeyFromObject(t))
 	case update.Old == nil || update.WasReleasing || needsReconcile(update.Old, t):
+		// The resource is new, has changed, or has returned to this Kafka cluster before Release was completed (WasReleasing).
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
 	}
+	// Rivals are the other resources that name the same topic and are affected by this update.
 	r.queue.Add(batch.Change, update.Rivals...)
 }
 
 // Release handles a resource that no longer belongs to this Kafka cluster. It queues the resource, so that a batch removes
 // Sluice's finalizer and then drops the resource from the index.
 func (r *Reconciler) Release(t *apiv1.KafkaTopic) {
-	if update, isNew := r.index.Put(t, true); isNew {
+	const hasLeftCluster = true
+	if update, isNewVersion := r.index.Put(t, hasLeftCluster); isNewVersion {
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
 		r.queue.Add(batch.Change, update.Rivals...)
 	}
@@ -69,58 +73,58 @@ func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 
 // requeuePlan says whether and when a key is queued again after its batch.
 type requeuePlan struct {
-	// done makes the rest of the batch skip this key.
-	done bool
+	// skipRestOfBatch makes the rest of the batch skip this key.
+	skipRestOfBatch bool
 	// retry queues the key again after its backoff or after minWait, whichever is longer. The conditions in the status usually
 	// stay as they are.
 	retry   bool
 	minWait time.Duration
-	// retryAfterReporting is like retry, but the result of this batch is written to the status.
-	retryAfterReporting bool
-	// unanswered queues the key again without a backoff of its own, because Kafka did not answer at all, and the whole queue
-	// then backs off.
-	unanswered bool
+	// retryAfterStatusWrite is like retry, but the result of this batch is written to the status.
+	retryAfterStatusWrite bool
+	// withoutOwnBackoff queues the key again without a backoff of its own. It is set if Kafka did not answer at all, in which
+	// case the whole queue backs off, and if a topic that was to be created turns out to exist.
+	withoutOwnBackoff bool
 	// awaitsKafka reports that the key is queued again because Kafka has not completed a request,
 	// or does not show its result yet.
 	awaitsKafka bool
 	// delay, if not zero, queues the key again after this delay.
 	delay time.Duration
-	// reason says why the key is done or retried.
+	// reason says why the key is skipped or retried.
 	reason string
 }
 
 // finish makes the rest of the batch skip this work item (one resource of the batch).
-func (w *work) finish(why string) { w.requeue.done, w.requeue.reason = true, why }
+func (w *workItem) finish(why string) { w.requeue.skipRestOfBatch, w.requeue.reason = true, why }
 
 // retry is like finish, and also queues the resource again after its backoff, but no sooner than wait.
-func (w *work) retry(why string, wait time.Duration) {
+func (w *workItem) retry(why string, wait time.Duration) {
 	w.finish(why)
 	w.requeue.retry, w.requeue.minWait = true, max(w.requeue.minWait, wait)
 }
 
 // retryAwaitingKafka is like retry, for a request that Kafka has not completed or whose result it does not show yet.
-func (w *work) retryAwaitingKafka(why string, wait time.Duration) {
+func (w *workItem) retryAwaitingKafka(why string, wait time.Duration) {
 	w.retry(why, wait)
 	w.requeue.awaitsKafka = true
 }
 
-// continueAndRetry is like retryAwaitingKafka, but the rest of this batch still processes the resource.
-func (w *work) continueAndRetry(err error) {
+// retryLaterButStayInBatch is like retryAwaitingKafka, but the rest of this batch still processes the resource.
+func (w *workItem) retryLaterButStayInBatch(err error) {
 	w.requeue.retry, w.requeue.awaitsKafka = true, true
 	w.requeue.minWait, w.requeue.reason = max(w.requeue.minWait, kafka.Wait(err)), err.Error()
 }
 
-func requeueUnanswered(works []*work, why string) {
-	for _, w := range works {
+func requeueUnanswered(items []*workItem, why string) {
+	for _, w := range items {
 		w.finish(why)
-		w.requeue.unanswered = true
+		w.requeue.withoutOwnBackoff = true
 	}
 }
 
 // requeue queues the keys that have to be tried again. It runs before the batch is marked done, so that such a key always
 // counts as either in progress or queued.
 func (r *reconciliation) requeue(b batch.Batch[key]) {
-	remaining := r.works // ordered like b.Keys, but some keys have no work item
+	remaining := r.items // ordered like b.Keys, but some keys have no work item
 	for i, k := range b.Keys {
 		switch {
 		case len(remaining) > 0 && remaining[0].key() == k:
@@ -131,25 +135,27 @@ func (r *reconciliation) requeue(b batch.Batch[key]) {
 			r.queue.Forget(k)
 		}
 	}
-	for _, w := range r.works {
-		r.requeueWork(w)
+	for _, w := range r.items {
+		r.requeueItem(w)
 	}
 }
 
-func (r *reconciliation) requeueWork(w *work) {
+func (r *reconciliation) requeueItem(w *workItem) {
 	switch {
-	case w.requeue.retry, w.requeue.retryAfterReporting:
+	case w.requeue.retry, w.requeue.retryAfterStatusWrite:
 		r.queue.Retry(w.key(), w.priority, w.requeue.minWait)
 		if !w.requeue.awaitsKafka {
+			// This retry is not caused by Kafka, so restart the time for which the resource counts as failing (see
+			// reportLastingErrors). The backoff is kept.
 			r.queue.ResetFailing(w.key())
 		}
 		return
-	case w.requeue.unanswered:
+	case w.requeue.withoutOwnBackoff:
 		r.queue.Add(w.priority, w.key())
 		return
 	case w.requeue.delay > 0:
 		r.queue.AddAfter(w.key(), batch.Resync, w.requeue.delay)
-	case w.deleted:
+	case w.resourceGone:
 		r.index.Forget(w.key(), w.topic.UID)
 		if r.index.NameOf(w.key()) != "" {
 			r.queue.Add(batch.Change, w.key()) // a newer resource with the same name was waiting for this deletion

@@ -131,7 +131,7 @@ func (e *env) wantOneWarning(name, part string) {
 	}
 }
 
-func TestConfigAddedByAHostedServiceBlocksNoChange(t *testing.T) {
+func TestSpecIsStillAppliedWhenAHostedKafkaAddsItsOwnConfig(t *testing.T) {
 	for name, test := range map[string]struct{ option, value string }{
 		"MSK Serverless":            {"segment.bytes", "134217728"},
 		"Aiven with tiered storage": {"remote.storage.enable", "true"},
@@ -169,7 +169,7 @@ func TestStandaloneTopicOperatorAdoptsATopicAndWarnsOfAConfigItCannotReset(t *te
 	e.wantOneWarning("orders", "segment.bytes")
 }
 
-func TestTieredStorageIsOnlyDisabledExplicitly(t *testing.T) {
+func TestTieredStorageStaysEnabledWhenItsConfigIsRemovedFromTheSpec(t *testing.T) {
 	const option = "remote.storage.enable"
 	e := newEnv(t)
 	s := e.hostedBy(&service{})
@@ -253,7 +253,7 @@ func (e *env) embeddedKafka(brokers int, versions *kversion.Versions) (*kfake.Cl
 }
 
 // Azure Event Hubs lists no replicas, and has no request to change configs or to list reassignments.
-func TestTopicsWorkOnAServiceThatHidesReplicasAndCannotAlterConfigs(t *testing.T) {
+func TestTopicsAreReconciledWithinTheLimitsOfAzureEventHubs(t *testing.T) {
 	e := newEnv(t)
 	versions := kversion.V1_0_0()
 	versions.SetMaxKeyVersion(int16(kmsg.DescribeConfigs), 2)
@@ -323,7 +323,7 @@ func TestTopicLifecycleWorksWithOlderProtocolVersions(t *testing.T) {
 }
 
 // With ZooKeeper, a topic whose deletion waits for a broker is not shown, and cannot be created.
-func TestStatusShowsKafkasErrorIfATopicAwaitingDeletionBlocksCreation(t *testing.T) {
+func TestStatusExplainsThatATopicIsStillMarkedForDeletion(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.TopicErrs[fake.CreateTopics+" orders"] = &kafka.Error{Code: 36, Name: "TOPIC_ALREADY_EXISTS", Message: "Topic 'orders' is marked for deletion"}
 	e.Create(aTopic("orders"))

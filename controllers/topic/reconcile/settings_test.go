@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/settings"
 )
 
-func TestPauseManagedAndDeletionAnnotationsDecideWhetherATopicIsUpdatedAndDeleted(t *testing.T) {
+func TestAnnotationsDecideWhetherATopicIsUpdatedAndDeleted(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.TopicLives, func(t *testing.T, c settings.Case) string {
 		e := newEnv(t, ofAKafka)

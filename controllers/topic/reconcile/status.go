@@ -11,8 +11,8 @@ import (
 
 // decideStatuses decides the status of each reconciled resource.
 func (r *reconciliation) decideStatuses(ctx context.Context) {
-	for _, w := range r.works {
-		if w.decision.Action != topicplan.Reconcile || w.requeue.done {
+	for _, w := range r.items {
+		if w.decision.Action != topicplan.Reconcile || w.requeue.skipRestOfBatch {
 			continue
 		}
 		problems, warnings := w.problemsAndWarnings()
@@ -46,16 +46,17 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 }
 
 // mayRecover reports whether the problems may end without user action, because they are Kafka errors that will be retried soon.
-func (w *work) mayRecover(problems []topicplan.Problem) bool {
+func (w *workItem) mayRecover(problems []topicplan.Problem) bool {
 	if len(problems) == 0 || problems[0].Reason != apiv1.ReasonKafkaError {
 		return false
 	}
-	// In the last case, the only problem is a replication factor change that could not start yet, which w.problems omits.
-	return w.requeue.retry || w.requeue.retryAfterReporting || w.managesTopic && len(w.problems()) == 0
+	// A replication factor change that could not start yet is retried too. w.problems omits that problem, so it is the only
+	// problem if w.problems is empty.
+	return w.requeue.retry || w.requeue.retryAfterStatusWrite || w.managesTopic && len(w.problems()) == 0
 }
 
 // problemsAndWarnings returns the problems that keep the resource from being ready, and its warnings.
-func (w *work) problemsAndWarnings() (problems, warnings []topicplan.Problem) {
+func (w *workItem) problemsAndWarnings() (problems, warnings []topicplan.Problem) {
 	problems, warnings = w.problems(), w.plan.Warnings
 	if w.observed != nil && !w.managesTopic {
 		if len(problems) == 0 && w.recreatedWarning != nil {
@@ -77,7 +78,7 @@ func (w *work) problemsAndWarnings() (problems, warnings []topicplan.Problem) {
 
 // statusInput returns what this batch has learned about a topic, as input for its status. The replica count is that of the
 // partition with the fewest replicas.
-func (r *reconciliation) statusInput(w *work) topicplan.StatusInput {
+func (r *reconciliation) statusInput(w *workItem) topicplan.StatusInput {
 	if w.observed == nil {
 		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, r.now)}
 	}
@@ -97,20 +98,21 @@ func (r *reconciliation) statusInput(w *work) topicplan.StatusInput {
 	return input
 }
 
-// writeStatuses writes the statuses that changed.
+// writeStatuses writes the statuses that changed. It neither compares nor writes the optional fields that the installed CRD
+// lacks.
 func (r *reconciliation) writeStatuses(ctx context.Context) {
-	var works []*work
-	for _, w := range r.works {
-		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.keptFields) {
-			works = append(works, w)
+	var items []*workItem
+	for _, w := range r.items {
+		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
+			items = append(items, w)
 		}
 	}
-	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, *w.status, r.keptFields), true
+	r.patchAll(ctx, items, metrics.WriteStatus, func(w *workItem) (patch map[string]any, isStatus bool) {
+		return statusPatch(w.topic, *w.status, r.statusFieldsInCRD), true
 	})
-	for _, w := range works {
+	for _, w := range items {
 		// After a successful write, w.topic is the API server's response. If its status differs, the CRD has pruned a field.
-		if !w.requeue.done && !topicplan.SameStatus(w.topic.Status, *w.status, r.keptFields) {
+		if !w.requeue.skipRestOfBatch && !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
 			r.config.Schema.Recheck()
 			return
 		}
@@ -119,7 +121,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context) {
 
 // statusPatch returns a merge patch with every status field that this controller sets. Empty fields are set to null, so that
 // they are removed even if another field manager owns them.
-func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, keptFields topicplan.KeptFields) map[string]any {
+func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, statusFieldsInCRD topicplan.KeptFields) map[string]any {
 	fields := map[string]any{
 		"conditions":         s.Conditions,
 		"observedGeneration": s.ObservedGeneration,
@@ -127,10 +129,10 @@ func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, keptFields topic
 		"topicId":            orNull(s.TopicID),
 		"replicasChange":     replicasChangeFields(s.ReplicasChange),
 	}
-	if keptFields.Partitions {
+	if statusFieldsInCRD.Partitions {
 		fields[fieldPartitions] = orNull(s.Partitions)
 	}
-	if keptFields.Replicas {
+	if statusFieldsInCRD.Replicas {
 		fields[fieldReplicas] = orNull(s.Replicas)
 	}
 	return map[string]any{"metadata": map[string]any{"resourceVersion": t.ResourceVersion}, "status": fields}

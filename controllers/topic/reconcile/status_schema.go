@@ -68,9 +68,10 @@ func (s *StatusSchema) Recheck() {
 	}
 }
 
-// Follow keeps the schema up to date until ctx is done. It first reads the schema after pause, and then periodically and after
-// each call of Recheck.
-func (s *StatusSchema) Follow(ctx context.Context, pause time.Duration) {
+// Follow runs until ctx is done, and keeps s up to date with the installed CRD. It waits for initialDelay before the first read,
+// and then reads the schema periodically and after each call of Recheck.
+func (s *StatusSchema) Follow(ctx context.Context, initialDelay time.Duration) {
+	pause := initialDelay
 	for {
 		timer := s.clock.NewTimer(pause)
 		select {
@@ -111,6 +112,8 @@ func (s *StatusSchema) Read(ctx context.Context) time.Duration {
 
 // read returns the optional status fields in the schema. Its boolean result is false if the schema document is unchanged.
 func (s *StatusSchema) read(ctx context.Context) (topicplan.KeptFields, bool, error) {
+	// Download the OpenAPI document that the API server serves. The result is nil if the document still has the URL s.location,
+	// which changes with its content.
 	document, err := served.Read(ctx, s.documents, s.location)
 	if err != nil || document == nil {
 		return topicplan.KeptFields{}, false, err

@@ -32,7 +32,7 @@ func TestStatusFieldMissingFromTheCRDSchemaIsNotWritten(t *testing.T) {
 	}
 }
 
-func TestStatusPartitionsStayUnchangedWhileTheCRDSchemaCannotBeRead(t *testing.T) {
+func TestPartitionCountIsNotWrittenToTheStatusIfTheCRDIsUnreadable(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(3)))
 	e.turn()
@@ -80,7 +80,7 @@ func TestPrunedStatusFieldCausesTheSchemaToBeReadAgain(t *testing.T) {
 	}
 }
 
-func TestAnUnchangedSchemaIsNotDownloadedAgain(t *testing.T) {
+func TestCRDSchemaIsNotDownloadedAgainIfItIsUnchanged(t *testing.T) {
 	e := newEnv(t)
 	before := e.Schema.Reads
 	if pause := e.config.Schema.Read(e.ctx); pause != reconcile.SchemaInterval {
@@ -91,7 +91,7 @@ func TestAnUnchangedSchemaIsNotDownloadedAgain(t *testing.T) {
 	}
 }
 
-func TestFailedSchemaReadsAreRetriedWithBackoff(t *testing.T) {
+func TestReadingTheCRDSchemaIsRetriedWithBackoff(t *testing.T) {
 	e := newEnv(t)
 	e.Schema.Err, e.Schema.Fields = errors.New("the API server is busy"), nil
 	var pauses []time.Duration

@@ -23,9 +23,10 @@ const stormDefaultSeeds = 250
 
 var stormSeeds = flag.Uint64("storm-seeds", stormDefaultSeeds, "how many runs TestStorm makes")
 
-// Users apply, replace, restore, pause and delete resources, while others change, delete and create their topics. Writes to the
-// API server fail, Kafka loses answers and lags, the operator restarts, and the Kafka may be a service with its own quirks.
-// storm_oracle_test.go has the invariants.
+// TestStorm checks that the reconciler keeps its invariants during random sequences of events. Users apply, replace, restore,
+// pause and delete resources, while others change, delete and create their topics. Writes to the API server fail, Kafka loses
+// answers and lags, the operator restarts, and the Kafka may be a service with its own quirks. storm_oracle_test.go has the
+// invariants.
 //
 // A failure prints what happened. -run 'TestStorm/^17$' repeats one seed, if -storm-seeds is above it.
 func TestStorm(t *testing.T) {

@@ -106,7 +106,7 @@ func TestExistingTopicIsNotAlteredUntilItsAdoptionIsWrittenToTheStatus(t *testin
 		fake.ValidateConfigs, fake.ValidatePartitions, fake.AlterConfigs, fake.CreatePartitions)
 }
 
-func TestAdoptedTopicKeepsItsConfigsWhenManifestsOverwriteTheUnmanagedAndKeptConfigAnnotations(t *testing.T) {
+func TestExistingTopicKeepsItsConfigsWhenAManifestOverwritesTheAnnotations(t *testing.T) {
 	const unmanaged, kept = apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig
 	for name, test := range map[string]struct {
 		// created are the annotations of the new resource, and applied those after each apply.
@@ -138,7 +138,7 @@ func TestAdoptedTopicKeepsItsConfigsWhenManifestsOverwriteTheUnmanagedAndKeptCon
 	}
 }
 
-func TestAdoptedConfigCanBeSetInTheSpecOrResetByEditingTheKeptConfigAnnotation(t *testing.T) {
+func TestUserCanSetOrResetAConfigThatWasPreservedFromAnExistingTopic(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "segment.ms")))
@@ -155,7 +155,7 @@ func TestAdoptedConfigCanBeSetInTheSpecOrResetByEditingTheKeptConfigAnnotation(t
 	e.wantOptions("orders", map[string]string{"retention.ms": "5"})
 }
 
-func TestRecreatedTopicIsReportedOnceEvenIfItHasMorePartitionsThanTheSpec(t *testing.T) {
+func TestRecreatedTopicCausesOnlyOneEventWhileTheKafkaTopicStaysNotReady(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("clicks", fake.Topic{ID: "first", Partitions: 2, Replicas: 1, Config: compacted()})
 	e.Create(aTopic("clicks", partitions(2), config("segment.ms", "3600000")))
@@ -184,7 +184,7 @@ func TestRecreatedTopicIsReportedOnceEvenIfItHasMorePartitionsThanTheSpec(t *tes
 	wantReport()
 }
 
-func TestRemoteLogMetadataTopicIsNeverCreatedGivenMorePartitionsOrDeleted(t *testing.T) {
+func TestSluiceNeverCreatesResizesOrDeletesTheRemoteLogMetadataTopic(t *testing.T) {
 	const name = "__remote_log_metadata"
 	e := newEnv(t)
 	e.Create(aTopic("metadata", topicName(name)))
@@ -206,7 +206,7 @@ func TestRemoteLogMetadataTopicIsNeverCreatedGivenMorePartitionsOrDeleted(t *tes
 
 func isWarning(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning }
 
-func TestDeletionProtectedKafkaTopicAdoptsATopicOnlyIfNoRecordsAreLost(t *testing.T) {
+func TestDeletionProtectionRejectsASpecThatWouldTruncateAnExistingTopic(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit             edit
 		topicOnly, loses bool

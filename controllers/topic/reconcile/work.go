@@ -38,9 +38,9 @@ type reconciliation struct {
 	orphans      *Orphans
 	heartbeat    *batch.Heartbeat
 	now          time.Time
-	works        []*work
-	// keptFields says which optional status fields the installed CRD has. Only these are written.
-	keptFields topicplan.KeptFields
+	items        []*workItem
+	// statusFieldsInCRD says which optional status fields the installed CRD has. Only these are written.
+	statusFieldsInCRD topicplan.KeptFields
 	// kafkaAnswered is set once Kafka has answered a call. kafkaUnreachable is set once a call got no answer, and prevents
 	// further calls.
 	kafkaAnswered, kafkaUnreachable bool
@@ -48,6 +48,7 @@ type reconciliation struct {
 	// replicas. Both are read on demand, at most once per batch.
 	registration   *observed.Registration
 	brokerShortage *string
+	// factorRefusals remembers since when Kafka has answered INVALID_REPLICATION_FACTOR for a topic.
 	factorRefusals *factorRefusals
 	// inheritedDefaults are the config values that topics inherit from the brokers. They are read once per batch, and only if a
 	// write may delete records.
@@ -56,16 +57,16 @@ type reconciliation struct {
 	result            Result
 }
 
-// work is a work item: one resource of a batch, with its observed state and the planned changes.
-type work struct {
+// workItem holds the state of one resource in a batch, with its observed state and the planned changes.
+type workItem struct {
 	topic    *apiv1.KafkaTopic
 	priority batch.Priority
-	// name is the name of the topic in Kafka.
+	// name is the name of the topic in Kafka (ClaimedName): status.topicName, or else the name that the spec asks for.
 	name     string
 	decision topicplan.ActionPlan
-	// deleted is set if the resource no longer exists. deletionUnconfirmed is set if the watch missed the delete event, so that
-	// the API server must confirm the deletion first.
-	deleted, deletionUnconfirmed bool
+	// resourceGone is set if the resource no longer exists. deletionUnconfirmed is set if the watch missed the delete event, so
+	// that the API server must confirm the deletion first.
+	resourceGone, deletionUnconfirmed bool
 	// fromOtherCluster reports that the resource came from another Kafka cluster and has not managed a topic in this cluster yet.
 	fromOtherCluster bool
 	// manager is set if the in-memory index of KafkaTopics lists this resource as the manager of its topic.
@@ -118,7 +119,7 @@ type permanentErrors struct {
 }
 
 // problems returns the resource's problems in the order of the status message: topic, configs, partitions, replicas.
-func (w *work) problems() []topicplan.Problem {
+func (w *workItem) problems() []topicplan.Problem {
 	var list []topicplan.Problem
 	add := func(problems ...*topicplan.Problem) {
 		for _, p := range problems {
@@ -135,11 +136,11 @@ func (w *work) problems() []topicplan.Problem {
 	return list
 }
 
-func (w *work) key() key { return client.ObjectKeyFromObject(w.topic) }
+func (w *workItem) key() key { return client.ObjectKeyFromObject(w.topic) }
 
 // managedTopicID returns the ID of the topic that the resource manages, or "" if it is unknown. The index is preferred, because the
 // status may lag behind.
-func (w *work) managedTopicID() string { return cmp.Or(w.manager.TopicID, w.topic.Status.TopicID) }
+func (w *workItem) managedTopicID() string { return cmp.Or(w.manager.TopicID, w.topic.Status.TopicID) }
 
 // newReconciliation returns the initial state of a batch, with a work item for each subject (a KafkaTopic and what the index
 // knows about it).
@@ -147,20 +148,20 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 	heartbeat *batch.Heartbeat) *reconciliation {
 	state := &reconciliation{
 		config: r.config, cluster: cluster, monitor: r.monitor, index: r.index, queue: r.queue, recentWrites: r.recentWrites,
-		heartbeat: heartbeat, now: r.config.Clock.Now(), keptFields: r.config.Schema.Kept(),
+		heartbeat: heartbeat, now: r.config.Clock.Now(), statusFieldsInCRD: r.config.Schema.Kept(),
 		factorRefusals: r.factorRefusals,
 	}
 	for s := range subjects {
-		w := workPool.Get().(*work)
-		*w = work{
+		w := workPool.Get().(*workItem)
+		*w = workItem{
 			buffers: w.buffers,
 			topic:   s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
-			deleted: s.Gone, deletionUnconfirmed: s.Unconfirmed, fromOtherCluster: s.Moved,
+			resourceGone: s.Gone, deletionUnconfirmed: s.Unconfirmed, fromOtherCluster: s.Moved,
 			manager: s.Manager, protectedBy: s.ProtectedBy,
 		}
-		state.works = append(state.works, w)
+		state.items = append(state.items, w)
 	}
-	for _, w := range state.works {
+	for _, w := range state.items {
 		w.recentWrites = r.recentWrites.load(w.name, w.topic, state.now)
 		w.replicasPlan.Next = w.recentWrites.Change(w.topic) // unchanged unless decideReplicas replaces it
 	}
@@ -170,7 +171,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 // workPool pools work items for later batches. They make up a quarter of a resync's allocations, and garbage collections are
 // expensive because each one visits all topics.
 var workPool = sync.Pool{New: func() any {
-	return &work{buffers: reusableBuffers{desiredConfigs: map[string]string{}, observedConfigs: map[string]topicplan.Option{}}}
+	return &workItem{buffers: reusableBuffers{desiredConfigs: map[string]string{}, observedConfigs: map[string]topicplan.Option{}}}
 }}
 
 // reusableBuffers has the buffers that nearly every work item needs, so that they can be reused.
@@ -183,23 +184,25 @@ type reusableBuffers struct {
 }
 
 // setStatus stores the status that writeStatuses will write.
-func (w *work) setStatus(s apiv1.KafkaTopicStatus) { w.buffers.status, w.status = s, &w.buffers.status }
+func (w *workItem) setStatus(s apiv1.KafkaTopicStatus) {
+	w.buffers.status, w.status = s, &w.buffers.status
+}
 
 // recycleWorkItems returns the batch's work items to the pool.
 func (r *reconciliation) recycleWorkItems() {
-	for _, w := range r.works {
+	for _, w := range r.items {
 		clear(w.buffers.desiredConfigs)
 		clear(w.buffers.observedConfigs)
-		*w = work{buffers: reusableBuffers{desiredConfigs: w.buffers.desiredConfigs, observedConfigs: w.buffers.observedConfigs}}
+		*w = workItem{buffers: reusableBuffers{desiredConfigs: w.buffers.desiredConfigs, observedConfigs: w.buffers.observedConfigs}}
 		workPool.Put(w)
 	}
 }
 
-// unfinishedWithAction iterates over the unfinished work items with the given action.
-func (r *reconciliation) unfinishedWithAction(action topicplan.Action) iter.Seq[*work] {
-	return func(yield func(*work) bool) {
-		for _, w := range r.works {
-			if w.decision.Action == action && !w.requeue.done && !yield(w) {
+// activeItemsWithAction iterates over the work items with the given action that the batch does not skip yet.
+func (r *reconciliation) activeItemsWithAction(action topicplan.Action) iter.Seq[*workItem] {
+	return func(yield func(*workItem) bool) {
+		for _, w := range r.items {
+			if w.decision.Action == action && !w.requeue.skipRestOfBatch && !yield(w) {
 				return
 			}
 		}
@@ -212,13 +215,13 @@ func (r *reconciliation) alterableConfigs() topicplan.Alterable {
 }
 
 // log logs what was done to a topic.
-func (r *reconciliation) log(ctx context.Context, w *work, message string, keysAndValues ...any) {
+func (r *reconciliation) log(ctx context.Context, w *workItem, message string, keysAndValues ...any) {
 	ctrl.LoggerFrom(ctx).Info(message, append([]any{"kafkaTopic", w.key().String(), "topicName", w.name}, keysAndValues...)...)
 }
 
-func topicNames(works []*work) []string {
-	list := make([]string, len(works))
-	for i, w := range works {
+func topicNames(items []*workItem) []string {
+	list := make([]string, len(items))
+	for i, w := range items {
 		list[i] = w.name
 	}
 	return list
@@ -244,11 +247,11 @@ type Monitor interface {
 	ReplicasChanging()
 }
 
-// selectDescribed returns the unfinished work items whose topics Kafka has described, and for which matches returns true. If
-// Kafka is unreachable, it queues these items again instead and returns nil.
-func (r *reconciliation) selectDescribed(matches func(*work) bool) []*work {
-	var list []*work
-	for w := range r.unfinishedWithAction(topicplan.Reconcile) {
+// selectDescribedByKafka returns the unfinished work items whose topics Kafka has described, and for which matches returns true.
+// If Kafka is unreachable, it queues these items again instead and returns nil.
+func (r *reconciliation) selectDescribedByKafka(matches func(*workItem) bool) []*workItem {
+	var list []*workItem
+	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
 		if w.described && matches(w) {
 			list = append(list, w)
 		}
@@ -260,20 +263,20 @@ func (r *reconciliation) selectDescribed(matches func(*work) bool) []*work {
 	return list
 }
 
-// selectManaged is like selectDescribed, but returns only resources that manage their topics and may therefore change them.
-func (r *reconciliation) selectManaged(matches func(*work) bool) []*work {
-	return r.selectDescribed(func(w *work) bool { return w.managesTopic && matches(w) })
+// selectManaged is like selectDescribedByKafka, but returns only resources that manage their topics and may therefore change them.
+func (r *reconciliation) selectManaged(matches func(*workItem) bool) []*workItem {
+	return r.selectDescribedByKafka(func(w *workItem) bool { return w.managesTopic && matches(w) })
 }
 
 // unsupportedAsTopicErrors converts an "unsupported version" error of a whole call into an error for each topic, because it is
 // not an outage and retrying would not help. answerFor wraps the error in the call's answer type. Any other result is returned
 // unchanged.
-func unsupportedAsTopicErrors[T any](works []*work, answers map[string]T, err error, answerFor func(error) T) (map[string]T, error) {
+func unsupportedAsTopicErrors[T any](items []*workItem, answers map[string]T, err error, answerFor func(error) T) (map[string]T, error) {
 	if !errors.Is(err, kafka.ErrUnsupportedVersion) {
 		return answers, err
 	}
-	answers = make(map[string]T, len(works))
-	for _, w := range works {
+	answers = make(map[string]T, len(items))
+	for _, w := range items {
 		answers[w.name] = answerFor(err)
 	}
 	return answers, nil
@@ -281,28 +284,28 @@ func unsupportedAsTopicErrors[T any](works []*work, answers map[string]T, err er
 
 // topicErrors takes the result of a call that changes topics. It returns the error of each topic, and false if the call as a
 // whole failed. operation names the call in messages, for example "deleting".
-func (r *reconciliation) topicErrors(ctx context.Context, works []*work, operation string,
+func (r *reconciliation) topicErrors(ctx context.Context, items []*workItem, operation string,
 	answers map[string]error, err error) (map[string]error, bool) {
-	answers, err = unsupportedAsTopicErrors(works, answers, err, func(err error) error { return err })
-	return answers, r.checkChangeCall(ctx, works, operation, err)
+	answers, err = unsupportedAsTopicErrors(items, answers, err, func(err error) error { return err })
+	return answers, r.checkChangeCall(ctx, items, operation, err)
 }
 
-// checkDescribeCall handles the error of a call that describes topics, and reports whether the call succeeded. After a failure
+// checkReadCall handles the error of a call that only reads from Kafka, and reports whether the call succeeded. After a failure
 // nothing is known about any topic, so the batch makes no further call.
-func (r *reconciliation) checkDescribeCall(ctx context.Context, works []*work, err error) bool {
+func (r *reconciliation) checkReadCall(ctx context.Context, items []*workItem, err error) bool {
 	r.heartbeat.Beat()
 	if err == nil {
 		r.kafkaAnswered = true
 		r.monitor.Answered(ctx)
 		return true
 	}
-	r.handleNoAnswer(ctx, works, fmt.Errorf("describing topics: %w", err))
+	r.handleNoAnswer(ctx, items, fmt.Errorf("describing topics: %w", err))
 	return false
 }
 
 // checkChangeCall handles the error of a call that changes topics, and reports whether the call succeeded. A failed call may
 // still have been applied, so its topics are queued to be described again.
-func (r *reconciliation) checkChangeCall(ctx context.Context, works []*work, operation string, err error) bool {
+func (r *reconciliation) checkChangeCall(ctx context.Context, items []*workItem, operation string, err error) bool {
 	r.heartbeat.Beat()
 	if err == nil {
 		r.kafkaAnswered = true
@@ -313,31 +316,31 @@ func (r *reconciliation) checkChangeCall(ctx context.Context, works []*work, ope
 	// text would cause a status write.
 	err = fmt.Errorf("%s topics: %w", operation, err)
 	if errors.Is(err, kafka.ErrUnreachable) {
-		r.handleNoAnswer(ctx, works, err)
+		r.handleNoAnswer(ctx, items, err)
 		return false
 	}
 	if ctx.Err() == nil { // an error during shutdown is not worth logging
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to change topics: trying again", "topics", len(works))
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to change topics: trying again", "topics", len(items))
 	}
-	for _, w := range works {
-		w.continueAndRetry(err)
+	for _, w := range items {
+		w.retryLaterButStayInBatch(err)
 	}
 	return false
 }
 
 // handleNoAnswer stops processing the work items whose call got no answer, and queues them again. Normally this is reported to
 // the Monitor as an outage. If Kafka answered an earlier call of the batch, it is no outage, and only these items back off.
-func (r *reconciliation) handleNoAnswer(ctx context.Context, works []*work, err error) {
+func (r *reconciliation) handleNoAnswer(ctx context.Context, items []*workItem, err error) {
 	r.kafkaUnreachable = true
 	if !r.kafkaAnswered {
-		requeueUnanswered(works, err.Error())
+		requeueUnanswered(items, err.Error())
 		r.result.UnreachableFor = r.monitor.Unanswered(ctx, err)
 		return
 	}
 	if ctx.Err() == nil { // an error during shutdown is not worth logging
-		ctrl.LoggerFrom(ctx).Error(err, "Kafka answers, but not to all calls: trying again", "topics", len(works))
+		ctrl.LoggerFrom(ctx).Error(err, "Kafka answers, but not to all calls: trying again", "topics", len(items))
 	}
-	for _, w := range works {
+	for _, w := range items {
 		w.retryAwaitingKafka(err.Error(), kafka.Wait(err))
 	}
 }

@@ -20,7 +20,7 @@ func (q *Queue[K]) AddAll(keys []K) {
 	defer q.mu.Unlock()
 	q.moveBacklogToReady(len(q.backlog.keys))
 	q.backlog.queuedAt = q.clock.Now()
-	q.backlog.keys = slices.DeleteFunc(keys, func(k K) bool { return q.waiting[k] != nil })
+	q.backlog.keys = slices.DeleteFunc(keys, func(k K) bool { return q.itemByKey[k] != nil })
 	q.wakeWaiters()
 }
 
@@ -36,4 +36,4 @@ func (q *Queue[K]) moveBacklogToReady(n int) {
 	}
 }
 
-func (q *Queue[K]) len() int { return len(q.waiting) + len(q.backlog.keys) }
+func (q *Queue[K]) len() int { return len(q.itemByKey) + len(q.backlog.keys) }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
+func TestFullResyncIsQueuedBehindEarlierWork(t *testing.T) {
 	q, clock := newTestQueue()
 	q.Add(Resync, "e")
 	q.AddAfter("b", Resync, time.Hour)
@@ -22,7 +22,7 @@ func TestAddAllQueuesFullBatchesBehindWaitingKeys(t *testing.T) {
 	wantKeys(t, take(q))
 }
 
-func TestKeysOfAnEarlierAddAllCallAreDequeuedFirst(t *testing.T) {
+func TestUnfinishedResyncIsCompletedBeforeTheNextResyncStarts(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b", "c", "d", "e"})
 	q.Done(mustTake(t, q))
@@ -31,7 +31,7 @@ func TestKeysOfAnEarlierAddAllCallAreDequeuedFirst(t *testing.T) {
 	wantKeys(t, take(q), "b", "c")
 }
 
-func TestBulkResyncNeitherHoldsUpChangedKeysNorEndsAKeysDelay(t *testing.T) {
+func TestFullResyncRespectsPrioritiesAndDelays(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b"})
 	q.Add(Change, "z")
@@ -43,7 +43,7 @@ func TestBulkResyncNeitherHoldsUpChangedKeysNorEndsAKeysDelay(t *testing.T) {
 	}
 }
 
-func TestNoKeyIsLostWhenADrainingQueueReallocatesItsMap(t *testing.T) {
+func TestQueueLosesNoItemWhenItFreesUnusedMemory(t *testing.T) {
 	q, clock := newTestQueue()
 	q.AddAfter("z", Resync, time.Hour)
 	q.Add(Resync, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")

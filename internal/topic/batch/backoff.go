@@ -45,8 +45,8 @@ func (q *Queue[K]) Forget(k K) {
 	delete(q.failures, k)
 }
 
-// ResetFailing makes Failing return 0 for a key until its next Retry, but keeps the key's backoff. Call it after a Retry that
-// should not count toward how long the key has been failing.
+// ResetFailing restarts the measurement of how long a key has been failing: Failing returns 0 until the next Retry. Unlike
+// Forget, it keeps the key's backoff. Call it after a Retry that should not count toward how long the key has been failing.
 func (q *Queue[K]) ResetFailing(k K) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -56,7 +56,8 @@ func (q *Queue[K]) ResetFailing(k K) {
 	}
 }
 
-// Failing returns how long a key has been failing: the time since its first Retry after the last Forget or ResetFailing, or 0.
+// Failing returns the duration for which a key has been failing: the time since its first Retry after the last Forget or
+// ResetFailing, or 0.
 func (q *Queue[K]) Failing(k K) time.Duration {
 	q.mu.Lock()
 	defer q.mu.Unlock()

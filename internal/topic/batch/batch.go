@@ -35,10 +35,10 @@ type Batch[K comparable] struct {
 	// Locks has the lock name of each key, by index, as returned by the lockOf function of NewQueue. Keys with the same lock
 	// name are never processed at the same time. An empty name locks nothing.
 	Locks []string
-	// SetAside counts the keys that were skipped since the last batch, because the same key, or a key with the same lock name,
-	// was in flight (handed out and not yet done).
+	// SetAside counts the keys that have become blocked since the last batch. A key is blocked if it cannot be handed out because
+	// the same key, or a key with the same lock name, is in flight (handed out and not yet done).
 	SetAside int
-	// Left is how many keys are still waiting, including those with a delay.
+	// Left is the number of keys that remain in the queue, including the delayed keys.
 	Left int
 }
 
@@ -48,17 +48,17 @@ type Queue[K comparable] struct {
 	clock  clock.Clock
 	lockOf func(K) string
 
-	mu                 sync.Mutex
-	seq                uint64
-	waiting            map[K]*item[K]
-	waitingIsOversized bool // the map waiting has grown large, and should be reallocated when it drains
-	ready              readyLists[K]
-	backlog            backlog[K]
-	delayed            dueHeap[K]
-	// blocked has the items that were skipped because their key, or a key with the same lock name, was in flight. Done makes
-	// them ready again.
+	mu                   sync.Mutex
+	seq                  uint64
+	itemByKey            map[K]*item[K]
+	itemByKeyIsOversized bool // set once itemByKey has grown large, so that it is reallocated when it drains
+	ready                readyLists[K]
+	backlog              backlog[K]
+	delayed              dueHeap[K]
+	// blocked has the items that cannot be handed out because their key, or a key with the same lock name, is in flight. Done
+	// makes them ready again.
 	blocked           []*item[K]
-	skippedCount      int // since the last batch
+	blockedCount      int // since the last batch
 	lockByInFlightKey map[K]string
 	heldLocks         map[string]struct{}
 	failures          map[K]failureStreak
@@ -73,7 +73,7 @@ func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	return &Queue[K]{
 		clock:             c,
 		lockOf:            lockOf,
-		waiting:           map[K]*item[K]{},
+		itemByKey:         map[K]*item[K]{},
 		lockByInFlightKey: map[K]string{},
 		heldLocks:         map[string]struct{}{},
 		failures:          map[K]failureStreak{},
@@ -97,10 +97,10 @@ func (q *Queue[K]) Add(p Priority, keys ...K) {
 }
 
 func (q *Queue[K]) add(k K, p Priority, now time.Time) {
-	it, ok := q.waiting[k]
+	it, ok := q.itemByKey[k]
 	if !ok {
 		it = &item[K]{key: k, priority: p, readyAt: now}
-		q.waiting[k] = it
+		q.itemByKey[k] = it
 		q.appendReady(it)
 		return
 	}
@@ -135,10 +135,10 @@ func (q *Queue[K]) AddAfter(k K, p Priority, d time.Duration) {
 
 func (q *Queue[K]) addAfter(k K, p Priority, d time.Duration) {
 	due := q.clock.Now().Add(d)
-	it, ok := q.waiting[k]
+	it, ok := q.itemByKey[k]
 	if !ok {
 		it = &item[K]{key: k, priority: p, readyAt: due}
-		q.waiting[k] = it
+		q.itemByKey[k] = it
 		it.state = stateDelayed
 		it.seq = q.nextSeq()
 		heap.Push(&q.delayed, it)
@@ -150,7 +150,7 @@ func (q *Queue[K]) addAfter(k K, p Priority, d time.Duration) {
 	}
 }
 
-// Done marks a batch as processed, and makes the keys ready again that were skipped because their key or lock was in flight.
+// Done marks a batch as processed, and makes all blocked keys ready again.
 func (q *Queue[K]) Done(b Batch[K]) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -165,7 +165,7 @@ func (q *Queue[K]) Done(b Batch[K]) {
 	q.wakeWaiters()
 }
 
-// Len is the number of waiting keys, including those with a delay.
+// Len is the number of keys in the queue, which is Counts.Waiting plus Counts.Delayed.
 func (q *Queue[K]) Len() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -200,7 +200,7 @@ func (q *Queue[K]) OldestAge() time.Duration {
 	if len(q.backlog.keys) > 0 {
 		oldest = q.backlog.queuedAt
 	}
-	for _, it := range q.waiting {
+	for _, it := range q.itemByKey {
 		if it.readyAt.Before(oldest) {
 			oldest = it.readyAt
 		}
@@ -214,7 +214,7 @@ func (q *Queue[K]) appendReady(it *item[K]) {
 }
 
 // insertReady adds an item to the ready items. Unlike appendReady, it keeps the item's sequence number, so that a key that was
-// skipped returns to its old position in the queue.
+// blocked returns to its old position in the queue.
 func (q *Queue[K]) insertReady(it *item[K]) {
 	it.state = stateReady
 	q.ready[it.priority].insert(it)

@@ -37,7 +37,7 @@ func wantKeys(t *testing.T, got []string, want ...string) {
 	}
 }
 
-func TestBatchClosesAtItsSizeOrLingerTime(t *testing.T) {
+func TestBatchIsReturnedWhenItIsFullOrHasWaitedLongEnough(t *testing.T) {
 	for name, test := range map[string]struct {
 		fill func(*Queue[string], *testingclock.FakeClock)
 		want []string
@@ -138,7 +138,7 @@ func TestBatchClosesAtItsSizeOrLingerTime(t *testing.T) {
 	}
 }
 
-func TestBatchWithChangesIncludesOnlyAFewResyncKeys(t *testing.T) {
+func TestUrgentBatchTakesOnlyALittleLowPriorityWork(t *testing.T) {
 	q := NewQueue(testingclock.NewFakeClock(start), func(int) string { return "" })
 	for k := range 2500 {
 		q.Add(Resync, k)
@@ -171,7 +171,7 @@ func TestBatchWithChangesIncludesOnlyAFewResyncKeys(t *testing.T) {
 	}
 }
 
-func TestQueuedKeyWaitsWhileARunningBatchHoldsAKeyWithTheSameLock(t *testing.T) {
+func TestRelatedItemsAreNeverProcessedAtTheSameTime(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1", "a2", "b1")
 	first, _, _ := q.tryTake(window)
@@ -198,7 +198,7 @@ func TestQueuedKeyWaitsWhileARunningBatchHoldsAKeyWithTheSameLock(t *testing.T) 
 	}
 }
 
-func TestQueuingABlockedKeyAgainCanRaiseItsPriority(t *testing.T) {
+func TestPriorityCanBeRaisedWhileAnItemWaitsForARelatedItem(t *testing.T) {
 	q, _ := newTestQueue()
 	q.Add(Resync, "a1")
 	first, _, _ := q.tryTake(window)
@@ -237,7 +237,7 @@ func TestBackoffDoublesUpToAMinute(t *testing.T) {
 	}
 }
 
-func TestResetFailingRestartsTheFailureTimeButKeepsTheBackoff(t *testing.T) {
+func TestBackoffIsKeptWhenTheTimeSinceTheFirstFailureIsReset(t *testing.T) {
 	q, c := newTestQueue()
 	retry := func() time.Duration {
 		d := q.Retry("a", Change, 0)
@@ -273,7 +273,7 @@ func mustTake(t *testing.T, q *Queue[string]) Batch[string] {
 	return b
 }
 
-func TestOldestAgeIgnoresDelayedKeys(t *testing.T) {
+func TestQueueDoesNotCountADelayAsWaitingTime(t *testing.T) {
 	q, c := newTestQueue()
 	if age := q.OldestAge(); age != 0 {
 		t.Errorf("age of an empty queue: %s", age)
@@ -331,7 +331,7 @@ func stepWhenWaiting(c *testingclock.FakeClock, d time.Duration) {
 	c.Step(d)
 }
 
-func TestQueueNextReturnsWhenItsContextIsCanceled(t *testing.T) {
+func TestWaitingForABatchEndsWhenTheContextIsCanceled(t *testing.T) {
 	q, _ := newTestQueue()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -340,9 +340,9 @@ func TestQueueNextReturnsWhenItsContextIsCanceled(t *testing.T) {
 	}
 }
 
-// TestConcurrentWorkersNeitherLoseNorDuplicateKeys lets several workers take from a queue that fills
+// TestConcurrentWorkersReceiveEachQueuedItemExactlyOnce lets several workers take from a queue that fills
 // meanwhile.
-func TestConcurrentWorkersNeitherLoseNorDuplicateKeys(t *testing.T) {
+func TestConcurrentWorkersReceiveEachQueuedItemExactlyOnce(t *testing.T) {
 	const keys, workers = 2000, 4
 	q, _ := newTestQueue()
 	q.lockOf = func(k string) string { return k[:3] }

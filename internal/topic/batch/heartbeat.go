@@ -9,7 +9,7 @@ import (
 )
 
 // Heartbeat tells a liveness check whether a worker goroutine is stuck. The worker calls Beat whenever it makes progress, and
-// Wait before it waits for work. Waiting counts as alive, however long it takes.
+// Wait, which only marks it as idle, before it waits for work. Waiting counts as alive, however long it takes.
 type Heartbeat struct {
 	clock clock.PassiveClock
 
@@ -23,7 +23,7 @@ func NewHeartbeat(c clock.PassiveClock) *Heartbeat {
 	return &Heartbeat{clock: c}
 }
 
-// Wait records that the worker waits for work.
+// Wait marks the worker as idle until its next Beat. It does not block.
 func (h *Heartbeat) Wait() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -42,7 +42,8 @@ func (l *readyList[K]) link(prev, next *item[K]) {
 	}
 }
 
-// readyLists holds all ready items, by priority.
+// readyLists has one list for each Priority, and is indexed by it. There are two priorities: Change (0), which is more urgent,
+// and Resync (1).
 type readyLists[K comparable] [Resync + 1]readyList[K]
 
 func (l *readyLists[K]) len() int { return l[Change].len + l[Resync].len }

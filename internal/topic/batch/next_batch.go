@@ -61,10 +61,12 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 		return Batch[K]{}, wait, q.changed
 	}
 	q.moveDueToReady(now)
+	// Batches are taken from q.ready. The backlog has the keys of a full resync (see AddAll), which move to q.ready only as they
+	// are needed to fill a batch.
 	for q.ready.len()+len(q.backlog.keys) > 0 {
 		q.moveBacklogToReady(w.MaxSize - q.ready[Resync].len)
 		if q.ready.len() == 0 {
-			break // the remaining backlog keys were already queued, and are delayed or blocked
+			break // the backlog had only keys that are also queued individually, and these are delayed or blocked
 		}
 		if wait := q.remainingLinger(w, now); wait > 0 {
 			return Batch[K]{}, wait, q.changed
@@ -108,10 +110,10 @@ func (q *Queue[K]) take(maxSize int) Batch[K] {
 		if q.isBlocked(it.key, lock) {
 			it.state = stateBlocked
 			q.blocked = append(q.blocked, it)
-			q.skippedCount++
+			q.blockedCount++
 			continue
 		}
-		delete(q.waiting, it.key)
+		delete(q.itemByKey, it.key)
 		q.lockByInFlightKey[it.key] = lock
 		if lock != "" {
 			q.heldLocks[lock] = struct{}{}
@@ -124,20 +126,21 @@ func (q *Queue[K]) take(maxSize int) Batch[K] {
 		b.Locks = append(b.Locks, lock)
 	}
 	if len(b.Keys) > 0 {
-		b.SetAside, q.skippedCount = q.skippedCount, 0
+		// Report how many keys have become blocked since the last batch, and how many keys remain in the queue.
+		b.SetAside, q.blockedCount = q.blockedCount, 0
 		b.Left = q.len()
 	}
-	q.shrinkWaitingMap(maxSize)
+	q.shrinkItemMap(maxSize)
 	return b
 }
 
-// shrinkWaitingMap reallocates the map of waiting keys after a large backlog has drained, as after startup, because Go maps
-// never shrink.
-func (q *Queue[K]) shrinkWaitingMap(maxSize int) {
-	if len(q.waiting) > 2*maxSize {
-		q.waitingIsOversized = true
-	} else if q.waitingIsOversized {
-		q.waiting, q.waitingIsOversized = maps.Collect(maps.All(q.waiting)), false
+// shrinkItemMap reallocates the map of waiting keys after a large number of keys has drained, as after startup, because Go
+// maps never shrink.
+func (q *Queue[K]) shrinkItemMap(maxSize int) {
+	if len(q.itemByKey) > 2*maxSize {
+		q.itemByKeyIsOversized = true
+	} else if q.itemByKeyIsOversized {
+		q.itemByKey, q.itemByKeyIsOversized = maps.Collect(maps.All(q.itemByKey)), false
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 )
 
 // BuiltIn and DefaultsOf take no version, which is right only while this holds.
-func TestTopicConfigDefaultsAndBrokerSynonymsAreTheSameInAllKafkaVersions(t *testing.T) {
+func TestDefaultsOfTopicConfigsDoNotDependOnTheKafkaVersion(t *testing.T) {
 	t.Parallel()
 	for _, name := range configdef.TopicNames() {
 		newest, _ := configdef.NewestTopic(name)

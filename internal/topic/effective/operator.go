@@ -71,7 +71,8 @@ func WatchedNamespace(kafka *apiv1.Kafka) string {
 		WatchedNamespace string `json:"watchedNamespace"`
 	}
 	if e := kafka.Spec.EntityOperator; e != nil && e.TopicOperator != nil {
-		_ = json.Unmarshal(e.TopicOperator.Raw, &spec) // Strimzi's schema rejects another type
+		// Decoding can fail only if watchedNamespace is not a string, which Strimzi's CRD does not allow.
+		_ = json.Unmarshal(e.TopicOperator.Raw, &spec)
 	}
 	return cmp.Or(spec.WatchedNamespace, kafka.Namespace)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-func TestKafkaResourceDeterminesWhetherStrimziSluiceOrNobodyManagesItsTopics(t *testing.T) {
+func TestKafkaResourceDeterminesWhichOperatorManagesItsTopics(t *testing.T) {
 	t.Parallel()
 	const (
 		topics        = `metadata: {generation: 2, annotations: {sluice.dev/topics: "true"}}` + "\n"

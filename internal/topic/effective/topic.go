@@ -14,12 +14,13 @@ import (
 type Cluster struct {
 	// Defaults are the values that a topic inherits for the configs that it does not set.
 	Defaults Values
+	// Operator applies the cluster's KafkaTopics: Sluice, Strimzi, or Nobody if no operator is known to do so.
 	Operator Operator
 	// Alterable are the configs that Sluice may change.
 	Alterable topicplan.Alterable
 }
 
-// Of returns the values that a topic has once its resource is applied.
+// Of returns the config values that a topic will have once its KafkaTopic t is applied.
 func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	if c.Operator != Sluice {
 		c.Alterable = topicplan.Alterable{}
@@ -40,9 +41,9 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Present returns the current values of a topic, as far as its resource reveals them. Unlike Of, it also reads the warnings in
-// the status, which name the configs that Sluice has found in Kafka and left unchanged. The values of those configs are
-// unknown.
+// Present returns the current config values of a topic, as far as its resource reveals them. Unlike Of, it also reads the
+// warnings in the status, which name the configs that Sluice has found in Kafka and left unchanged. The values of those configs
+// are unknown.
 func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	values := c.Of(t)
 	return func(config string) Value {
@@ -53,9 +54,9 @@ func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Update predicts the config values of a topic before and after its resource is updated from old, which may be nil, to t. It
-// changes nothing. present has the topic's current values. For a config that the update does not affect, before and after are
-// equal.
+// Update changes nothing itself: it predicts the config values of a topic before and after its resource is updated from old,
+// which may be nil, to t. present has the topic's current values. For a config that the update does not affect, before and after
+// are equal.
 //
 // If the cluster's default changes at the same time, a config that stays inherited has the new default in both results, because
 // the Kafka resource causes that change, and this update does not.

@@ -16,9 +16,11 @@ import (
 func OfWrite(topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) []Change {
 	alteredConfigs := observed.TopicConfigs{}
 	for _, op := range ops {
+		// Own means that the config is set on the topic itself. A deleted config is inherited from the broker instead.
 		alteredConfigs[op.Name] = observed.TopicConfig{Value: op.Value, Own: !op.Delete}
 	}
 	var changes []Change
+	// Check each group of brokers that have the same defaults. before has the topic's current config values on that group.
 	for i, defaults := range brokers {
 		before := brokers.Observed(i, currentConfigs)
 		changes = Merge(changes, Compare(topic, before, func(config string) effective.Value {

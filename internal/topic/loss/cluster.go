@@ -18,11 +18,13 @@ import (
 // Admin is the part of the Kafka client that is needed to count lost records. All its methods are read-only.
 type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	// ListedPartitions returns the partitions of all topics as Kafka's metadata lists them, without their reassignments.
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
 	DefaultsReader
 	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	// HiddenPattern returns the topic name pattern of an ACL whose topics the user may not describe, or "" if there is none.
 	HiddenPattern(ctx context.Context) (string, error)
 	observed.GroupReader
 }
@@ -31,8 +33,8 @@ type Admin interface {
 type Cluster struct {
 	// Partitions maps topic names to their partitions. Topics that the user may not describe are missing.
 	Partitions map[string][]observed.Partition
-	// Configs maps topic names to their configs, or to the error from reading them. It has only the topics whose configs Read
-	// requested, without those that do not exist.
+	// Configs maps topic names to their configs, or to the error from reading them. It has an entry for each topic that Read
+	// asked about, unless Kafka answered that the topic does not exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
 	// Defaults are the config defaults that topics inherit. DefaultsErr explains why some of them may be unknown.
 	Defaults    effective.Brokers
@@ -57,6 +59,7 @@ func Read(ctx context.Context, admin Admin, topics []string, includeOtherTopics 
 		topics = slices.AppendSeq(topics, maps.Keys(c.Partitions))
 	}
 	slices.Sort(topics)
+	// Read only the configs that decide which records Kafka deletes, such as retention.ms.
 	if c.Configs, err = admin.TopicConfigs(ctx, slices.Compact(topics), Configs...); err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ type Change struct {
 	CleanupPolicy, RetentionMs, RetentionBytes effective.Value
 }
 
-// Evident reports whether both values of the config are known, and records are likely to be deleted.
+// Evident reports whether the loss is Likely, and the config's old and new values are both known as well.
 func (c Change) Evident() bool { return c.Likely && c.From.Known && c.To.Known }
 
 // Compare compares a topic's config values before and after an update, and returns the changes that can delete records. A
@@ -64,13 +64,13 @@ func Compare(topic string, before, after effective.Values) []Change {
 		}
 		// A loss can be Likely only if the previous value is known, or is an inherited default, which is probably Kafka's
 		// built-in default.
-		mayBeLikely := from.Known || from.Source == effective.Inherited
+		canAssumeDefaults := from.Known || from.Source == effective.Inherited
 		if c.cause == RemoteStorageDeleted && !after(deleteOnDisable).True() {
-			mayBeLikely = false // Kafka refuses this change as long as remote.log.delete.on.disable is not true
+			canAssumeDefaults = false // Kafka refuses this change as long as remote.log.delete.on.disable is not true
 		}
 		changes = append(changes, Change{
 			Cause: c.cause, Topic: topic, Config: c.config, From: from, To: to,
-			Likely: mayBeLikely &&
+			Likely: canAssumeDefaults &&
 				c.loses(replaceUnknown(effective.BuiltIn, before), replaceUnknown(effective.BuiltIn, after)),
 			CleanupPolicy: after(effective.CleanupPolicy), RetentionMs: after(effective.RetentionMs), RetentionBytes: after(effective.RetentionBytes),
 		})

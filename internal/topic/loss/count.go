@@ -87,10 +87,10 @@ type partitionLoss struct {
 	startOffset, firstKeptOffset int64
 	// recordsEstimated reports that firstKeptOffset is only an estimate, because records are deleted by size.
 	recordsEstimated bool
-	// firstSafeOffset is the first offset that is certain to be kept. It equals firstKeptOffset, or the log end offset if
-	// recordsEstimated is set.
-	firstSafeOffset int64
-	bytes           observed.Value[Amount]
+	// worstCaseKeptOffset is what firstKeptOffset could be at most. Normally the two are equal. If recordsEstimated is set, it is
+	// the log end offset.
+	worstCaseKeptOffset int64
+	bytes               observed.Value[Amount]
 }
 
 // lossOf returns what a change deletes from one partition. It follows UnifiedLog.deleteOldSegments in Kafka, which deletes
@@ -125,12 +125,12 @@ func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error)
 		}
 		bytes = Amount{Value: proportionOf(size, lost.firstKeptOffset-start, end-start), Estimate: true}
 	}
-	lost.firstSafeOffset = lost.firstKeptOffset
+	lost.worstCaseKeptOffset = lost.firstKeptOffset
 	if retentionBytes != effective.Unlimited {
 		err = cmp.Or(err, log.bytes.Err())
 		if excess := size - retentionBytes; excess > 0 {
 			lost.firstKeptOffset, lost.recordsEstimated = max(lost.firstKeptOffset, start+proportionOf(end-start, excess, size)), true
-			lost.firstSafeOffset, bytes.Value = end, max(bytes.Value, excess)
+			lost.worstCaseKeptOffset, bytes.Value = end, max(bytes.Value, excess)
 		}
 	}
 	lost.bytes = observed.From(bytes, log.bytes.Err())
@@ -160,7 +160,7 @@ func (o *observation) count(changes []Change) *Figures {
 			f.Bytes.add(bytes)
 			bytesErr = cmp.Or(bytesErr, lost.bytes.Err())
 			if c.Cause == TopicDeleted {
-				writesErr = cmp.Or(writesErr, f.addWrites(log))
+				writesErr = cmp.Or(writesErr, f.updateLastWrite(log))
 			}
 			for _, position := range o.groups[c.Topic] {
 				position.addUnreadRecordsTo(lossByGroup, log.Partition, lost, c.Cause == TopicDeleted)
@@ -195,8 +195,8 @@ func (f *Figures) addUnknown(figure Figure, err error) {
 	}
 }
 
-// addWrites updates f.BeingWritten and f.NewestRecord from one partition. The error says why its newest record is unknown.
-func (f *Figures) addWrites(log *partitionLog) error {
+// updateLastWrite updates f.BeingWritten and f.NewestRecord from one partition. The error says why its newest record is unknown.
+func (f *Figures) updateLastWrite(log *partitionLog) error {
 	f.BeingWritten = f.BeingWritten || log.endOffsetAdvanced
 	newest, known := log.offsets[observed.NewestRecord].Get()
 	if at := time.UnixMilli(min(newest.Timestamp, maxTimestamp)).UTC(); known && newest.Timestamp >= 0 && at.After(f.NewestRecord) {
@@ -222,7 +222,7 @@ type groupLoss struct {
 func (p *groupPosition) addUnreadRecordsTo(
 	lossByGroup map[string]*groupLoss, partition int32, lost partitionLoss, topicDeleted bool,
 ) {
-	unread := max(lost.firstSafeOffset-max(p.commits[partition], lost.startOffset), 0)
+	unread := max(lost.worstCaseKeptOffset-max(p.commits[partition], lost.startOffset), 0)
 	if affected := unread > 0 || topicDeleted && p.active; !affected {
 		return
 	}

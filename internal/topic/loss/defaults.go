@@ -14,6 +14,7 @@ import (
 
 // DefaultsReader reads the configs of every broker.
 type DefaultsReader interface {
+	// OptionsOfBrokers returns the values of the named broker configs ("options"), by broker ID.
 	OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error)
 }
 

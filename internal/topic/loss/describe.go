@@ -32,7 +32,8 @@ func (c Change) describeValue(v effective.Value) string {
 }
 
 // Consequence says what Kafka does after the change: "Kafka will delete older records". It says "may" instead of "will" if the
-// loss depends on values that are unknown.
+// loss depends on values that are unknown. That includes a cleanup.policy that the operator leaves as it is in Kafka
+// (effective.Unmanaged).
 func (c Change) Consequence() string {
 	text := "Kafka will "
 	if !c.From.Known || !c.To.Known || !c.Likely || c.CleanupPolicy.Source == effective.Unmanaged {
@@ -42,7 +43,7 @@ func (c Change) Consequence() string {
 	case ShorterRetention:
 		return text + "delete older records"
 	case SmallerRetention:
-		return text + "delete the oldest records of each larger partition"
+		return text + "delete the oldest records of each larger partition" // larger than the new retention.bytes
 	case DeletionEnabled:
 		return text + "delete records " + c.describeRetentionLimits()
 	case CompactionEnabled:

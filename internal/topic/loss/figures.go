@@ -87,6 +87,9 @@ func (f *Figures) Incomplete(reason string) *Figures {
 	return &partial
 }
 
+// maxGroupsInMessage is the most consumer groups that Describe names.
+const maxGroupsInMessage = words.Few
+
 // Describe returns the figures as clauses for a message, separated by semicolons.
 func (f *Figures) Describe(now time.Time) string {
 	var clauses []string
@@ -108,7 +111,7 @@ func (f *Figures) Describe(now time.Time) string {
 		clauses = append(clauses, "its newest record is "+words.Age(now.Sub(f.NewestRecord))+" old")
 	}
 	for i, g := range f.Groups {
-		if i == words.Few {
+		if i == maxGroupsInMessage {
 			clauses = append(clauses, "-o json lists "+words.Count(len(f.Groups)-i, "more group"))
 			break
 		}

@@ -141,6 +141,8 @@ func (l *leaderReader) watchWrites(ctx context.Context, clk clock.Clock) {
 	}
 }
 
+// readSizes stores the size of each log. Admin.Replicas returns the broker's log directories with their replicas
+// (DescribeLogDirs).
 func (l *leaderReader) readSizes(ctx context.Context) error {
 	var dirs []observed.LogDir
 	if l.firstErr == nil {
@@ -148,14 +150,16 @@ func (l *leaderReader) readSizes(ctx context.Context) error {
 	}
 	for _, log := range l.logs {
 		configs, _ := l.Configs[log.Topic].Get()
-		replica, dir := observed.FindReplica(dirs, log.TopicPartition, false)
+		configValue := effective.Observed(configs)
+		const futureReplica = false // the current replica, not a copy that is moving to another log directory
+		replica, dir := observed.FindReplica(dirs, log.TopicPartition, futureReplica)
 		err := l.Configs[log.Topic].Err() // if the configs are unknown, so is the size, because the topic may use tiered storage
 		switch {
 		case errors.Is(l.firstErr, observed.ErrAuthorization):
 			err = errClusterPermission
 		case dir < 0:
 			err = l.explainMissingPartition(log)
-		case effective.Observed(configs)(effective.RemoteStorage).True():
+		case configValue(effective.RemoteStorage).True():
 			err = errRemoteStorage
 		}
 		log.bytes = observed.From(replica.Bytes, err)

@@ -21,23 +21,26 @@ import (
 )
 
 // A topic policy is an organization's own rule for topics. This file implements a policy's limits on a single value, such as
-// "retention.ms: {min: 1h, max: 30d}".
+// "retention.ms: {min: 1h, max: 30d}". The package effective, which finds the effective values of topic configs, knows their
+// units and which values mean "unlimited".
 
 // bound limits the value of a topic config, or the number of partitions or replicas. All values are in the form that Kafka
 // reads, such as milliseconds instead of 30d.
 type bound struct {
-	// Option is Kafka's definition of the config. It supplies Name, Type, Default, Values, Min and Check.
+	// Option is Kafka's definition of the config. It supplies Name, Type, Default and Values, and also Min and Check, which
+	// concern the values that Kafka itself accepts.
 	configdef.Option
-	// min and max are the policy's limits, or empty if they are not set. lowest and highest are the same limits as numbers.
-	min, max        string
-	lowest, highest float64
-	oneOf, noneOf   []string
+	// policyMin and policyMax are the policy's limits, or empty if they are not set. lowest and highest are the same limits as
+	// numbers.
+	policyMin, policyMax string
+	lowest, highest      float64
+	oneOf, noneOf        []string
 	// required means that the KafkaTopic must set the value, instead of inheriting the cluster's default.
 	required bool
 }
 
 func (b *bound) limitsValue() bool {
-	return b.min != "" || b.max != "" || len(b.oneOf)+len(b.noneOf) > 0
+	return b.policyMin != "" || b.policyMax != "" || len(b.oneOf)+len(b.noneOf) > 0
 }
 
 func (b *bound) isNumeric() bool {
@@ -90,8 +93,8 @@ type breach struct {
 	suggestionSuffix string
 }
 
-// check returns how a value violates the bound, or the zero breach if the value is allowed.
-func (b *bound) check(value string) breach {
+// findBreach returns how a value violates the bound, or the zero breach if the value is allowed.
+func (b *bound) findBreach(value string) breach {
 	equalsValue := func(listed string) bool { return b.isSameValue(listed, value) }
 	isContainedInValue := func(listed string) bool {
 		return equalsValue(listed) ||
@@ -102,16 +105,16 @@ func (b *bound) check(value string) breach {
 		return breach{requirement: "allows only " + b.describe(b.oneOf...), offendingValue: value}
 	case slices.ContainsFunc(b.noneOf, isContainedInValue):
 		return breach{requirement: "does not allow that", offendingValue: value}
-	case b.min == "" && b.max == "":
+	case b.policyMin == "" && b.policyMax == "":
 		return breach{}
 	}
 	switch n := b.toNumber(value); {
 	case math.IsNaN(n):
 		return breach{requirement: "requires a number", offendingValue: value}
-	case b.min != "" && n < b.lowest:
-		return breach{requirement: "requires at least " + b.describe(b.min), excess: b.lowest - n, suggestionSuffix: " or more"}
-	case b.max != "" && n > b.highest:
-		return breach{requirement: "allows at most " + b.describe(b.max), excess: n - b.highest, suggestionSuffix: " or less"}
+	case b.policyMin != "" && n < b.lowest:
+		return breach{requirement: "requires at least " + b.describe(b.policyMin), excess: b.lowest - n, suggestionSuffix: " or more"}
+	case b.policyMax != "" && n > b.highest:
+		return breach{requirement: "allows at most " + b.describe(b.policyMax), excess: n - b.highest, suggestionSuffix: " or less"}
 	}
 	return breach{}
 }
@@ -120,9 +123,9 @@ func (b *bound) check(value string) breach {
 // default takes its place. The result is false if no candidate satisfies the bound.
 func (b *bound) suggest(current string) (string, bool) {
 	current = cmp.Or(current, ptr.Deref(b.Default, ""))
-	nearest := b.max
+	nearest := b.policyMax
 	if b.toNumber(current) < b.lowest {
-		nearest = b.min
+		nearest = b.policyMin
 	}
 	candidates := slices.Concat([]string{current}, b.oneOf, []string{nearest, ptr.Deref(b.Default, "")},
 		b.Values, []string{"true", "false"})
@@ -132,8 +135,8 @@ func (b *bound) suggest(current string) (string, bool) {
 		}
 	}
 	const gibibyte = "1073741824" // a candidate for a size such as retention.bytes, whose default is unlimited
-	for _, candidate := range append(candidates, gibibyte, b.min, b.max, b.Min) {
-		if candidate != "" && b.Check(candidate) == nil && b.check(candidate) == (breach{}) {
+	for _, candidate := range append(candidates, gibibyte, b.policyMin, b.policyMax, b.Min) {
+		if candidate != "" && b.Check(candidate) == nil && b.findBreach(candidate) == (breach{}) {
 			return candidate, true
 		}
 	}
@@ -154,7 +157,7 @@ func (b *bound) describeAllowedValues() string {
 	for _, part := range []struct {
 		words  string
 		values []string
-	}{{"", b.oneOf}, {"at least ", strings.Fields(b.min)}, {"at most ", strings.Fields(b.max)}, {"anything but ", b.noneOf}} {
+	}{{"", b.oneOf}, {"at least ", strings.Fields(b.policyMin)}, {"at most ", strings.Fields(b.policyMax)}, {"anything but ", b.noneOf}} {
 		if len(part.values) > 0 {
 			parts = append(parts, part.words+b.describe(part.values...))
 		}

@@ -21,7 +21,7 @@ func (s Set) HasBudget() bool {
 	return slices.ContainsFunc(s, func(p *Policy) bool { return p.partitionBudget != nil })
 }
 
-// Charge is the number of partitions that one resource counts against a namespace's partition budget.
+// Charge is one resource's share of its namespace's partition budget: a topic and its number of partitions.
 type Charge struct {
 	// Topic identifies the topic in Kafka as "cluster/name", so that the topic counts only once if several resources name it.
 	// That happens while one resource replaces another. Topic is empty if it is uncertain which topic the resource will manage.
@@ -127,7 +127,7 @@ func (c *checker) checkBudget() {
 		return
 	}
 	charge := chargeOf(c.topic, c.Status)
-	used := c.usage(charge)
+	used := c.partitionsOfOthers(charge)
 	budget, requested, otherTopics := *c.policy.partitionBudget, charge.Partitions, used.OtherTopics
 	// A new resource may take over the partitions that are already counted for its topic, even if the namespace is over its
 	// budget, because the total does not grow.

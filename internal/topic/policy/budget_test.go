@@ -40,7 +40,7 @@ func TestRunningTotalOfPartitionsMatchesARecountAfterRandomUpdates(t *testing.T)
 	}
 }
 
-func TestPartitionsAreCountedSeparatelyIfSpecAndStatusNameDifferentTopics(t *testing.T) {
+func TestPartitionBudgetAssumesNoSharedTopicIfTheTopicNameWasEdited(t *testing.T) {
 	t.Parallel()
 	topic := &apiv1.KafkaTopic{}
 	topic.Name, topic.Labels = "new", map[string]string{apiv1.LabelCluster: "c"}

@@ -65,9 +65,10 @@ type Request struct {
 	Cluster effective.Cluster
 	// Kafka is nil if it is unknown. OldKafka is set if the Kafka changes together with the topic.
 	Kafka, OldKafka *apiv1.Kafka
-	// Usage looks up how many partitions the other KafkaTopics of the namespace count against a policy's partition budget.
+	// Usage looks up how much of a policy's partition budget the other KafkaTopics of the namespace use.
 	Usage Used
-	// Used is called instead if Usage is nil. It returns the partitions of the whole namespace, including those of Old.
+	// Used is the older form of Usage, and is called only if Usage is nil. It returns the partitions of the whole namespace,
+	// including those of Old.
 	//
 	// Deprecated: Use Usage, which counts a topic only once if two KafkaTopics name it.
 	Used func(*Policy) int64
@@ -113,12 +114,15 @@ func (v Violation) breaksSameRequirement(other Violation) bool {
 // startsManagingATopic reports whether an update makes a KafkaTopic create or adopt a topic in Kafka, as a new KafkaTopic
 // would. That is the case if it names another topic or cluster, or if it changes from unmanaged to managed.
 func startsManagingATopic(old, t *apiv1.KafkaTopic) bool {
+	// EffectiveName is the topic name that the spec asks for. ClaimedName is status.topicName, or EffectiveName if the status has
+	// no name. So setting spec.topicName back to the name in the status does not name another topic.
 	return old.ClaimedName() != t.EffectiveName() && old.EffectiveName() != t.EffectiveName() ||
 		old.Labels[apiv1.LabelCluster] != t.Labels[apiv1.LabelCluster] ||
 		t.Managed() && !old.Managed() || effective.MayBeManaged(t) && !effective.MayBeManaged(old)
 }
 
 func (s Set) violations(r Request, t *apiv1.KafkaTopic) []Violation {
+	// Cluster.Of returns the config values that the topic will have once t is applied.
 	c := checker{Request: r, topic: t, effectiveValues: r.Cluster.Of(t), valueCache: map[string]effective.Value{}}
 	for _, c.policy = range s {
 		if c.policy.appliesTo(t) {
@@ -210,7 +214,7 @@ func (c *checker) checkCount(aspect Aspect, b *bound, countInSpec *int64, countI
 func (c *checker) checkBound(aspect Aspect, b *bound, value effective.Value) {
 	var valueBreach breach
 	if value.Known {
-		if valueBreach = b.check(value.Text); valueBreach.requirement == "" && !b.required {
+		if valueBreach = b.findBreach(value.Text); valueBreach.requirement == "" && !b.required {
 			return
 		}
 	}
@@ -231,7 +235,7 @@ func (c *checker) checkBound(aspect Aspect, b *bound, value effective.Value) {
 	}
 	v.Suggestion, _ = b.suggest(value.Text)
 	v.fix = "set it to " + v.Suggestion + cmp.Or(v.suggestionSuffix, ", for example")
-	if len(b.oneOf) == 1 || b.min != "" && b.min == b.max || v.Suggestion == "" {
+	if len(b.oneOf) == 1 || b.policyMin != "" && b.policyMin == b.policyMax || v.Suggestion == "" {
 		v.fix = "set it to " + cmp.Or(v.Suggestion, "any value")
 	}
 	if value.Source == effective.Unmanaged && !value.Known {

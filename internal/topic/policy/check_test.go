@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-func TestRemovingRequiredDeletionProtectionIsAViolationThatSuggestsAPolicyException(t *testing.T) {
+func TestErrorSuggestsAnExceptionWhenRequiredDeletionProtectionIsRemoved(t *testing.T) {
 	set, err := Parse("f", strings.NewReader("policies: [{name: p, protected: true}]"))
 	if err != nil {
 		t.Fatal(err)

@@ -51,11 +51,11 @@ func (c *checker) checkConfigs() {
 		switch isRetention := b.Name == effective.RetentionMs || b.Name == effective.RetentionBytes; {
 		case c.hasEffect(b.Name):
 			c.checkBound(Config, b, c.effectiveValue(b.Name))
-		case isRetention && c.effectiveValue(effective.CleanupPolicy).Text == "" && b.check("-1") != breach{}:
+		case isRetention && c.effectiveValue(effective.CleanupPolicy).Text == "" && b.findBreach("-1") != breach{}:
 			// With an empty cleanup.policy, Kafka deletes nothing. That amounts to a retention of -1 (unlimited), which
 			// this topic policy does not allow.
 			c.add(Violation{
-				Aspect: Config, Key: effective.CleanupPolicy, Suggestion: effective.Delete, breach: b.check("-1"),
+				Aspect: Config, Key: effective.CleanupPolicy, Suggestion: effective.Delete, breach: b.findBreach("-1"),
 				problem: "an empty list makes " + b.Name + " unlimited", fix: "set it to " + effective.Delete,
 			})
 		}

@@ -229,9 +229,10 @@ func readConfigs(n node) []*bound {
 			all = append(all, readBound(value, definition))
 			continue
 		}
-		synonym, _ := configdef.TopicOfSynonym(key.Value)
+		// The key may be a broker config, such as log.retention.ms. In that case, suggest the corresponding topic config.
+		topicConfig, _ := configdef.TopicOfSynonym(key.Value)
 		similar, _ := words.Nearest(key.Value, configdef.TopicNames())
-		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(synonym.Name, similar, "a name such as retention.ms"))
+		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(topicConfig.Name, similar, "a name such as retention.ms"))
 	}
 	return all
 }
@@ -262,14 +263,14 @@ func readBound(n node, definition configdef.Option) *bound {
 	}
 	if n.Kind == yaml.MappingNode {
 		n.readFields(fieldReaders{
-			"min": readLimitInto(&b.min), "max": readLimitInto(&b.max),
+			"min": readLimitInto(&b.policyMin), "max": readLimitInto(&b.policyMax),
 			"oneOf": readListInto(&b.oneOf), "noneOf": readListInto(&b.noneOf),
 			"required": func(n node) { b.required = n.boolean() },
 		})
 	} else {
 		readListInto(&b.oneOf)(n)
 	}
-	b.lowest, b.highest = b.toNumber(b.min), b.toNumber(b.max)
+	b.lowest, b.highest = b.toNumber(b.policyMin), b.toNumber(b.policyMax)
 	if _, isSatisfiable := b.suggest(""); !isSatisfiable && b.limitsValue() && len(n.file.mistakes) == earlierMistakes {
 		n.addMistakef("no value is %s: correct the limits", b.describeAllowedValues())
 	}

@@ -21,7 +21,7 @@ type Policy struct {
 	// Help is advice from the policy's author. It is appended to each message about a violation.
 	Help string
 
-	// The policy applies to a topic that is selected by the field match, and by none of the selectors in except.
+	// match selects the topics to which the policy applies. A topic is exempt if one of the selectors in except selects it.
 	match  selector
 	except []selector
 
@@ -74,11 +74,11 @@ func (p *Policy) appliesTo(t *apiv1.KafkaTopic) bool {
 
 // DependsOn reports whether the result of checking a topic against the policy can depend on the topic's namespace, and on its
 // cluster. Callers need this to check a manifest that has no namespace or no cluster label.
-func (p *Policy) DependsOn() (namespace, cluster bool) {
+func (p *Policy) DependsOn() (needsNamespace, needsCluster bool) {
 	for _, s := range append(slices.Clip(p.except), p.match) {
-		namespace, cluster = namespace || len(s.namespaces) > 0, cluster || len(s.clusters) > 0
+		needsNamespace, needsCluster = needsNamespace || len(s.namespaces) > 0, needsCluster || len(s.clusters) > 0
 	}
-	return namespace || p.topicName != nil && p.topicName.usesNamespace, cluster
+	return needsNamespace || p.topicName != nil && p.topicName.usesNamespace, needsCluster
 }
 
 // BoundedConfigs returns the topic configs that a policy of the set limits.

@@ -30,15 +30,15 @@ func releasedPolicies() Set {
 			labels: []labelBound{
 				{key: "owner", required: true}, {key: "region", oneOf: []string{"eu"}}, {key: "tier", oneOf: []string{"gold", "basic"}, required: true},
 			},
-			partitions: &bound{Option: named("partitions"), min: "3", max: "48", required: true},
+			partitions: &bound{Option: named("partitions"), policyMin: "3", policyMax: "48", required: true},
 			replicas:   &bound{Option: named("replicas"), oneOf: []string{"3"}},
 			configs: []*bound{
 				{Option: named("cleanup.policy"), noneOf: []string{"compact"}},
 				{Option: named("compression.type"), oneOf: []string{"lz4", "zstd"}},
 				{Option: named("confluent.value.schema.validation"), oneOf: []string{"true"}},
-				{Option: named("retention.bytes"), min: "1000000000", max: "-1"},
-				{Option: named("retention.ms"), min: "3600000", max: "2592000000"},
-				{Option: named("segment.bytes"), max: "536870912"},
+				{Option: named("retention.bytes"), policyMin: "1000000000", policyMax: "-1"},
+				{Option: named("retention.ms"), policyMin: "3600000", policyMax: "2592000000"},
+				{Option: named("segment.bytes"), policyMax: "536870912"},
 			},
 			onlyListedConfigs: true, requiresProtection: true, partitionBudget: new(int64(500)),
 		},
@@ -47,7 +47,7 @@ func releasedPolicies() Set {
 }
 
 // The operator does not start with policies that it cannot read.
-func TestPoliciesFromAnEarlierReleaseAreReadCompletely(t *testing.T) {
+func TestTopicPoliciesKeepTheirMeaningAfterAnUpgrade(t *testing.T) {
 	operator := stored.Objects[appsv1.Deployment](t, stored.Fourth, "policies.jsonl")[0]
 	got, err := Parse("policies.yaml", strings.NewReader(operator.Spec.Template.Annotations[apiv1.AnnotationPolicies]))
 	if err != nil {

@@ -66,7 +66,8 @@ type ActionInput struct {
 	// Moved reports whether the resource came from another Kafka cluster and has managed no topic in this cluster yet. Its
 	// status and finalizer then refer to the other cluster.
 	Moved bool
-	// Claims has an entry for each managed resource that names the same Kafka topic, including Topic itself.
+	// Claims lists the KafkaTopics that compete for the topic: each managed resource that names the same Kafka topic, including
+	// Topic itself.
 	Claims []Claim
 	// ProtectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic, or nil. It is Topic
 	// itself if Topic has the annotation. Otherwise it can be any resource that names the same topic, even an unmanaged one.
@@ -78,8 +79,8 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
-	// Keeps is set if Action is Release and the topic is kept because it is protected or internal to Kafka. The user may expect
-	// such a topic to be deleted, and has to be told.
+	// Keeps asks for an Event that tells the user that the topic was kept. It is set if Action is Release because the topic is
+	// protected or internal to Kafka, since the user may expect such a topic to be deleted.
 	Keeps bool
 	// KeptFor is the resource that takes over the topic after a Release, if there is one.
 	KeptFor types.NamespacedName

@@ -53,7 +53,7 @@ func TestConflictBetweenKafkaTopicsIsWonByTheCurrentOwnerOrElseTheOldest(t *test
 	}
 }
 
-func TestDecideActionChoosesWhetherToReconcilePauseRefuseOrDeleteAKafkaTopic(t *testing.T) {
+func TestStateOfAKafkaTopicDeterminesTheNextAction(t *testing.T) {
 	deleted := func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: now} }
 	finalized := func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"other", apiv1.FinalizerTopic} }
 	annotated := func(name, value string) func(*apiv1.KafkaTopic) {

@@ -47,13 +47,14 @@ const (
 	AlterableNone = "NONE"
 )
 
-// OfEntry returns a copy whose messages say that the list comes from the named entry of the Helm chart's externalClusters.
+// OfEntry returns a copy that records where the list comes from: the named entry of the Helm chart's externalClusters. That
+// affects only messages.
 func (a Alterable) OfEntry(name string) Alterable {
 	a.externalCluster = name
 	return a
 }
 
-// Setting names the setting that the list comes from, for a message.
+// Setting names the operator flag or Helm value that the list comes from, for a message.
 func (a Alterable) Setting() string {
 	if a.externalCluster == "" {
 		return "the operator's --alterable-topic-config"
@@ -66,7 +67,7 @@ func (a Alterable) Allows(config string) bool {
 	return !a.limited || a.names[strings.ToLower(config)]
 }
 
-// String describes the configs for a message.
+// String describes the configs for a message. Messages call topic configs "options".
 func (a Alterable) String() string {
 	switch {
 	case !a.limited:

@@ -28,7 +28,7 @@ func TestWarningNamesTheSettingThatLimitsAlterableConfigs(t *testing.T) {
 	}
 }
 
-func TestParseAlterableAcceptsAllNoneOrConfigNames(t *testing.T) {
+func TestAllowlistOfTopicConfigsIsParsedFromKeywordsOrNames(t *testing.T) {
 	for name, test := range map[string]struct {
 		list            string
 		allows, forbids []string
@@ -86,7 +86,7 @@ func unmanaging(list string) func(*apiv1.KafkaTopic) {
 	}
 }
 
-func TestUnmanagedAndUnalterableConfigsAreNotChanged(t *testing.T) {
+func TestConfigIsNotChangedIfAnAnnotationOrTheAllowlistExcludesIt(t *testing.T) {
 	dynamic := func(value string) Option { return Option{Value: value, Dynamic: true} }
 	for name, test := range map[string]struct {
 		topic     *apiv1.KafkaTopic

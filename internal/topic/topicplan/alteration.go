@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// maxOpsToSplit limits splitting: a refused request with more config changes than this is not split. Kafka has fewer topic
-// configs than this.
+// maxOpsToSplit is the most config changes that are sent again one by one after Kafka has refused them together. It limits the
+// number of requests. A valid spec stays below it, because Kafka has fewer topic configs than this.
 const maxOpsToSplit = 40
 
 // Alteration groups the config changes of one topic (Plan.Ops) into requests to Kafka. The changes are first sent together,
@@ -67,12 +67,14 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 		return false
 	}
 	for _, op := range a.Next() {
-		d := a.plan.optionalOps[op.Name]
-		if warning := d.warning(); !slices.Contains(a.plan.Warnings, warning) {
+		// diff has the refused change and the value that Kafka shows. Report it as a warning instead of a problem.
+		diff := a.plan.optionalOps[op.Name]
+		if warning := diff.warning(); !slices.Contains(a.plan.Warnings, warning) {
 			a.plan.Warnings = append(a.plan.Warnings, warning)
 		}
-		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == d.unresolvedProblem() })
-		write := d.asIneffectiveWrite(now)
+		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == diff.stillDiffersProblem() })
+		// Count the refusal as one more write that had no effect. The more there are, the later the write is repeated.
+		write := diff.asIneffectiveWrite(now)
 		write.Misses = max(write.Misses, recent.Writes[op.Name].Misses+1)
 		recent.Record(op.Name, write)
 	}

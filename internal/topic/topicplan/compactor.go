@@ -21,7 +21,7 @@ import (
 type Compactor struct {
 	labels, annotations valueCache[map[string]string]
 	config              valueCache[apiv1.Config]
-	owners              valueCache[[]metav1.ManagedFieldsEntry]
+	fieldManagers       valueCache[[]metav1.ManagedFieldsEntry]
 	finalizers          valueCache[[]string]
 	numbers             valueCache[*int64]
 }
@@ -30,8 +30,8 @@ type Compactor struct {
 // out who added its finalizer, so the rest is dropped. The annotation in which kubectl keeps a copy of the whole resource is
 // removed too.
 func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
-	owners := finalizerOwners(t.ManagedFields)
-	t.ManagedFields = c.owners.deduplicate(owners, ownersCacheKey(owners))
+	fieldManagers := finalizerFieldManagers(t.ManagedFields)
+	t.ManagedFields = c.fieldManagers.deduplicate(fieldManagers, fieldManagersCacheKey(fieldManagers))
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {
 		intern(s)
 	}
@@ -131,24 +131,25 @@ func mapCacheKey[V any](m map[string]V, formatValue func(V) string) string {
 	return "{" + b.String()
 }
 
-// finalizerOwners returns the managedFields entries that own Sluice's finalizer, each reduced to that one field.
-func finalizerOwners(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
-	var owners []metav1.ManagedFieldsEntry
+// finalizerFieldManagers returns the managedFields entries that own Sluice's finalizer, each reduced to that one field.
+func finalizerFieldManagers(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry {
+	var fieldManagers []metav1.ManagedFieldsEntry
 	for _, e := range all {
-		if !mentionsFinalizers(e) || !coversFinalizer(e) {
+		if !mentionsFinalizers(e) || !includesSluiceFinalizer(e) {
 			continue
 		}
-		owners = append(owners, metav1.ManagedFieldsEntry{
+		fieldManagers = append(fieldManagers, metav1.ManagedFieldsEntry{
 			Manager: e.Manager, Operation: e.Operation, FieldsType: fieldsType, FieldsV1: finalizerOnlyFields,
 		})
 	}
-	return slices.Clip(owners)
+	return slices.Clip(fieldManagers)
 }
 
-// ownersCacheKey returns a cache key for a result of finalizerOwners. Two results have the same key only if they are equal.
-func ownersCacheKey(owners []metav1.ManagedFieldsEntry) string {
+// fieldManagersCacheKey returns a cache key for a result of finalizerFieldManagers. Two results have the same key only if they
+// are equal.
+func fieldManagersCacheKey(fieldManagers []metav1.ManagedFieldsEntry) string {
 	var b strings.Builder
-	for _, e := range owners {
+	for _, e := range fieldManagers {
 		fmt.Fprintf(&b, "%q %q\n", e.Manager, e.Operation)
 	}
 	return b.String()

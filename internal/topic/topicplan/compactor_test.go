@@ -34,7 +34,7 @@ func decoded(t *testing.T) *apiv1.KafkaTopic {
 	return kt
 }
 
-func TestShrinkingACachedKafkaTopicPreservesEverythingButManagedFields(t *testing.T) {
+func TestCacheTransformPreservesEverythingButManagedFields(t *testing.T) {
 	kt, want := decoded(t), decoded(t)
 	new(Compactor).Compact(kt)
 	if !OwnsFinalizer(kt) {
@@ -49,7 +49,7 @@ func TestShrinkingACachedKafkaTopicPreservesEverythingButManagedFields(t *testin
 	}
 }
 
-func TestShrinkingACachedKafkaTopicKeepsTheFieldManagerOfItsFinalizer(t *testing.T) {
+func TestCacheTransformKeepsTheFieldManagerOfTheFinalizer(t *testing.T) {
 	kt := decoded(t)
 	kt.ManagedFields[1].Manager = "somebody"
 	new(Compactor).Compact(kt)
@@ -64,7 +64,7 @@ func TestShrinkingACachedKafkaTopicKeepsTheFieldManagerOfItsFinalizer(t *testing
 	}
 }
 
-func TestShrinkingAnEmptyCachedKafkaTopicLeavesItEmpty(t *testing.T) {
+func TestCacheTransformAddsNothingToAnObjectWithoutFields(t *testing.T) {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: apiv1.FieldManager}}}}
 	new(Compactor).Compact(kt)
 	if diff := cmp.Diff(&apiv1.KafkaTopic{}, kt); diff != "" {
@@ -92,7 +92,7 @@ func TestCachedKafkaTopicsShareTheMemoryOfEqualLabelsConfigsAndFinalizers(t *tes
 	}
 }
 
-func TestShrinkingACachedKafkaTopicDropsKubectlsLastAppliedAnnotation(t *testing.T) {
+func TestCacheTransformDropsTheLastAppliedAnnotation(t *testing.T) {
 	c := new(Compactor)
 	alone, beside := decoded(t), decoded(t)
 	alone.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: stored}
@@ -107,7 +107,7 @@ func TestShrinkingACachedKafkaTopicDropsKubectlsLastAppliedAnnotation(t *testing
 	}
 }
 
-func TestShrinkingCachedKafkaTopicsDoesNotMixUpTheirFieldManagers(t *testing.T) {
+func TestCacheTransformDoesNotMixUpTheFieldManagersOfTwoObjects(t *testing.T) {
 	c := new(Compactor)
 	ours, foreign := decoded(t), decoded(t)
 	foreign.ManagedFields[1].Manager = "somebody"
@@ -118,7 +118,7 @@ func TestShrinkingCachedKafkaTopicsDoesNotMixUpTheirFieldManagers(t *testing.T) 
 	}
 }
 
-func TestNumberOfLabelMapsSharedBetweenCachedKafkaTopicsIsBounded(t *testing.T) {
+func TestCacheForDeduplicatingLabelsHasASizeLimit(t *testing.T) {
 	c := new(Compactor)
 	for i := range 3 * maxCachedValues {
 		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
@@ -143,7 +143,7 @@ func TestDifferentStringMapsNeverShareAKeyInTheDeduplicationCache(t *testing.T) 
 	}
 }
 
-func TestShrinkingACachedKafkaTopicPreservesNamesAndIDsThatAreSubstringsOfEachOther(t *testing.T) {
+func TestPackingStringsIntoOneAllocationPreservesOverlappingValues(t *testing.T) {
 	for _, names := range [][5]string{
 		{"orders-1", "1", "orders", "s-11", "Orders_1"},
 		{"a", "", "aa", "", "aaa"},

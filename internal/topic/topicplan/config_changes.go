@@ -10,12 +10,14 @@ import (
 
 // This file plans the config changes of an existing topic. Some Kafka services accept a write, but then ignore it or store
 // another value. So that Sluice does not rewrite such a config forever, it remembers its last write of each config (Write), and
-// counts the "misses": writes after which Kafka still showed another value.
+// counts the ineffective writes, after which Kafka still showed another value.
 
 // decideConfig adds the config changes of an existing topic to the plan, with their warnings and problems.
 func decideConfig(p *Plan, desired Desired, observed *Observed, recent RecentWrites, now time.Time) {
 	for name, write := range recent.Writes {
-		if write.Unsettled(now) { // Decide has already checked that Kafka shows this write
+		if write.Unsettled(now) {
+			// Decide has already checked that the broker that answered shows this write. Keep remembering the write, because
+			// another broker may still show the old value.
 			write.Shown = true
 			p.rememberWrite(name, write)
 		}
@@ -62,8 +64,8 @@ func decideMatchingConfig(p *Plan, d difference, lastWrite Write) {
 		// (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition without replicas in sync then has no leader
 		// until an unclean election.
 	case lastWrite.matches(d.op):
-		// This write was already tried, and is not repeated. Some Kafka services never show a config that equals the default as
-		// set on the topic, and others refuse to set it.
+		// This write was already tried, and is not repeated. If a value equals the default, some Kafka services keep showing it
+		// as inherited after the write, and others refuse the write.
 		p.rememberWrite(d.op.Name,
 			Write{Value: lastWrite.Value, At: lastWrite.At, Refused: lastWrite.Refused, Checked: true, Left: d.current.Value})
 	default:
@@ -80,7 +82,7 @@ func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Wri
 	name, warning := d.op.Name, d.warning()
 	switch {
 	case lastWrite.matches(d.op) && !lastWrite.Shown:
-		lastWrite = lastWrite.withMiss(d)
+		lastWrite = lastWrite.withIneffectiveResult(d)
 	case desired.hasWarning(warning):
 		// The status already warns that writes do not remove this difference. Sluice found that out before it restarted, or
 		// before the resource last changed. The write is backdated, so that it is tried once more right away.
@@ -98,7 +100,7 @@ func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Wri
 			return
 		}
 	case lastWrite.Misses > 0:
-		p.Problems = append(p.Problems, d.unresolvedProblem())
+		p.Problems = append(p.Problems, d.stillDiffersProblem())
 	}
 	p.Ops = append(p.Ops, d.op)
 	if lastWrite.isKnownIneffective() || d.isRefusalTolerable(desired) {
@@ -116,7 +118,9 @@ func (d difference) isRefusalTolerable(desired Desired) bool {
 	case d.op.Delete:
 		return true // the spec does not name this config; the service may have added it
 	case !d.shownByKafka:
-		return desired.configsAccepted // accepted before: Redpanda, for example, accepts some configs only at creation
+		// If the status shows that Kafka has already accepted all configs of this spec, the config is no mistake. Redpanda, for
+		// example, accepts some configs only at creation.
+		return desired.configsAccepted
 	default:
 		return d.current.ReadOnly && !DecidesRetention(d.op.Name)
 	}
@@ -124,7 +128,7 @@ func (d difference) isRefusalTolerable(desired Desired) bool {
 
 // asIneffectiveWrite returns a Write that records that Kafka keeps this difference however often the config is written.
 func (d difference) asIneffectiveWrite(at time.Time) Write {
-	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.current.Value, Misses: maxMisses}
+	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.current.Value, Misses: maxIneffectiveWrites}
 }
 
 func (p *Plan) rememberWrite(option string, w Write) {
@@ -139,6 +143,7 @@ func (d difference) warning() Problem {
 	var message string
 	switch name, current := d.op.Name, d.current.Value; {
 	case d.op.Delete:
+		// The config is not in spec.config, so Sluice tries to remove it from the topic, but Kafka keeps it.
 		message = fmt.Sprintf("spec.config: %s is missing, but this Kafka does not remove it from the topic. To stop the warning, add %s: %q",
 			name, name, current)
 	case !d.shownByKafka:
@@ -154,8 +159,8 @@ func (d difference) warning() Problem {
 	return Problem{apiv1.ReasonInvalidConfig, message}
 }
 
-// unresolvedProblem returns the problem for a difference that remains after a write, while its cause is still unknown.
-func (d difference) unresolvedProblem() Problem {
+// stillDiffersProblem returns the problem for a difference that remains after a write, while its cause is still unknown.
+func (d difference) stillDiffersProblem() Problem {
 	written := fmt.Sprintf("%q", d.op.Value)
 	if d.op.Delete {
 		written = "the removal"

@@ -26,7 +26,8 @@ func checkDeletion(in ActionInput) (ActionPlan, bool) {
 	return actionForDeletedResource(in), true
 }
 
-// actionForDeletedResource decides what happens to the topic of a resource that is deleted.
+// actionForDeletedResource decides what happens to the topic of a resource that is deleted. The action Release removes Sluice's
+// finalizer and keeps the topic. An Event tells the user about that only if the user may expect the topic to be deleted.
 func actionForDeletedResource(in ActionInput) ActionPlan {
 	manager, hasManager := Manager(in.Claims)
 	switch {
@@ -67,13 +68,14 @@ func policyKeepsTopic(t *apiv1.KafkaTopic) bool {
 // returns true, the topic may still be kept: unless there is proof of ownership (see ProvesOwnership), the controller first
 // checks in Kafka that the topic never had records.
 func mayHaveManagedTopic(in ActionInput) bool {
+	// Recorded is set for the resource that this process remembers as the topic's manager.
 	seenManaging := slices.ContainsFunc(in.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(in.Topic) })
 	switch {
 	case seenManaging:
 		// This process has seen the resource manage the topic, even if the status does not say so yet.
 		return true
 	case in.Moved:
-		// The resource's status and finalizer come from another Kafka cluster.
+		// The resource has moved here from another Kafka cluster, so its status and finalizer refer to that cluster.
 		return false
 	case managesNoTopic(in.Topic):
 		// The resource manages no topic, and the topic name in its spec may belong to another resource's topic.
@@ -130,15 +132,15 @@ func wasReady(t *apiv1.KafkaTopic) bool {
 // OwnsFinalizer reports whether Sluice added the finalizer. Strimzi's topic operator uses a finalizer with the same name.
 func OwnsFinalizer(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
-		return e.Manager == apiv1.FieldManager && coversFinalizer(e)
+		return e.Manager == apiv1.FieldManager && includesSluiceFinalizer(e)
 	})
 }
 
 // finalizerFieldKey is the key of Sluice's finalizer in managedFields.
 const finalizerFieldKey = `v:"` + apiv1.FinalizerTopic + `"`
 
-// coversFinalizer reports whether a managedFields entry includes Sluice's finalizer.
-func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
+// includesSluiceFinalizer reports whether a managedFields entry includes Sluice's finalizer.
+func includesSluiceFinalizer(e metav1.ManagedFieldsEntry) bool {
 	if e.FieldsV1 == nil {
 		return false
 	}

@@ -27,8 +27,7 @@ type Desired struct {
 	Internal bool
 	// Config has the configs that Sluice keeps in sync, rendered as Kafka expects them.
 	Config map[string]string
-	// Initial are the configs that are set when the topic is created, and that the
-	// operator may not alter later.
+	// Initial are the configs that are set when the topic is created, and that Sluice may not alter later.
 	Initial map[string]string
 	// Warnings name the entries of spec.config that are ignored, or applied only at creation.
 	Warnings []Problem
@@ -68,6 +67,7 @@ func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 func DesiredIn(emptyMap map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	desired := Desired{
+		// ClaimedName is status.topicName, or the name that the spec asks for if the resource manages no topic yet.
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
 		Config: emptyMap, scope: configScopeOf(t, alterable),
 		conditions: t.Status.Conditions, configsAccepted: Applied(t),

@@ -18,10 +18,10 @@ var internalTopics = map[string]bool{
 	"_confluent-tier-state": true,
 }
 
-// IsInternal reports whether a topic is internal to Kafka. Sluice changes only the configs that a resource sets on such a
-// topic, and never deletes it. Sluice does not create it, because Kafka gives it essential configs such as compaction. Sluice
-// does not add partitions either, because groups and transactions are mapped to partitions by the partition count (partitionFor
-// in Kafka's GroupCoordinatorService and TransactionStateManager).
+// IsInternal reports whether a topic is internal to Kafka. On such a topic, Sluice sets the configs in spec.config, but does not
+// reset any other config. Sluice never deletes the topic. Sluice does not create the topic, because Kafka gives it essential
+// configs such as compaction. Sluice does not add partitions either, because groups and transactions are mapped to partitions by
+// the partition count (partitionFor in Kafka's GroupCoordinatorService and TransactionStateManager).
 func IsInternal(name string) bool { return internalTopics[name] }
 
 func missingInternalTopicProblem() Problem {

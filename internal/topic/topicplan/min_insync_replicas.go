@@ -49,7 +49,8 @@ func effectiveMinISR(desired Desired, observed *Observed) (int64, string) {
 	}
 	switch o, shown := observed.Options[MinInSync]; {
 	case !shown, o.Dynamic && desired.removesIfNotInSpec(MinInSync):
-		// The value is hidden, or is about to be removed from the topic. After the removal, the default is checked.
+		// Either Kafka does not show the config, or Sluice is about to remove it from the topic. The default that replaces it is
+		// unknown until a later reconciliation describes the topic again.
 		return 0, ""
 	case o.Dynamic:
 		return parseCount(o.Value), "set on the topic"

@@ -40,8 +40,8 @@ type Plan struct {
 	GrowTo int32
 	// Ops are the changes to the topic's configs, sorted by name.
 	Ops []ConfigOp
-	// Defaults are configs that have the desired value only because it is the cluster's default. They are to be set on the
-	// topic itself, so that they keep this value when the default changes.
+	// Defaults are operations for the configs that have the desired value only because it is the cluster's default. They set that
+	// value on the topic itself, so that the topic keeps it when the default changes.
 	Defaults []ConfigOp
 	// Problems keep the topic from being ready, even if all planned changes succeed.
 	Problems []Problem

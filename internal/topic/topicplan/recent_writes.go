@@ -31,7 +31,7 @@ type RecentWrites struct {
 	// Partitions is the topic's partition count after that write.
 	Partitions int32
 	// GrowthRefused is the partition count that the topic had when Kafka refused to add partitions, and GrowthError is Kafka's
-	// error message.
+	// error message. They are zero and empty if there was no refusal.
 	GrowthRefused int32
 	GrowthError   string
 	// Exists is Kafka's error message if it refused to create the topic because the topic already exists.
@@ -79,15 +79,15 @@ func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 
 // Expired reports whether r can be discarded, because none of its writes matters anymore.
 func (r RecentWrites) Expired(now time.Time) bool {
-	return now.Sub(r.At) >= BeliefTime && r.Writes.allSettled(now) && r.GrowthError == "" &&
+	return now.Sub(r.At) >= BeliefTime && r.Writes.allPropagated(now) && r.GrowthError == "" &&
 		(r.Begun == nil || now.Sub(r.BegunAt) >= begunChangeLifetime)
 }
 
 // Writes holds the last write of each config.
 type Writes map[string]Write
 
-// allSettled reports whether all writes have been observed, and every broker has had time to apply them.
-func (writes Writes) allSettled(now time.Time) bool {
+// allPropagated reports whether all writes have been observed, and every broker has had time to apply them.
+func (writes Writes) allPropagated(now time.Time) bool {
 	for _, w := range writes {
 		if !w.Shown || w.Unsettled(now) {
 			return false
@@ -106,16 +106,16 @@ type Write struct {
 	Refused bool
 	// Shown is set once Kafka has shown the written value. A different value after that was written by another client.
 	Shown bool
-	// Checked is set once the result of the write is known. Left is the value that the config was left with, as Kafka showed it
-	// after the write.
+	// Checked is set once the result of the write is known. Left is the value that Kafka showed after the write.
 	Checked bool
 	Left    string
 	// Misses counts the consecutive writes that had no effect: Kafka accepted them, but then showed Left instead of Value.
 	Misses int
 }
 
-// maxMisses is the number of misses after which Sluice concludes that Kafka itself alters or ignores the value.
-const maxMisses = 3
+// maxIneffectiveWrites is the number of ineffective writes after which Sluice concludes that Kafka itself alters or ignores the
+// value.
+const maxIneffectiveWrites = 3
 
 // A write that Kafka keeps altering or ignoring is repeated at intervals that double from shortestRetry to longestRetry.
 const (
@@ -124,11 +124,11 @@ const (
 )
 
 // isKnownIneffective reports whether so many writes have had no effect that Kafka itself must be altering or ignoring the value.
-func (w Write) isKnownIneffective() bool { return w.Misses >= maxMisses }
+func (w Write) isKnownIneffective() bool { return w.Misses >= maxIneffectiveWrites }
 
 // isRetryDue reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
 func (w Write) isRetryDue(now time.Time) bool {
-	doublings := min(w.Misses-maxMisses, 4)
+	doublings := min(w.Misses-maxIneffectiveWrites, 4)
 	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
 
@@ -137,10 +137,10 @@ func (w Write) Unsettled(now time.Time) bool {
 	return !w.Checked && now.Sub(w.At) < BeliefTime
 }
 
-// withMiss returns the Write, updated with the observation that Kafka still shows another value than was written. Each write
-// counts as at most one miss. The count starts again if the shown value has changed, which suggests that another client is
-// writing.
-func (w Write) withMiss(d difference) Write {
+// withIneffectiveResult returns the Write, updated with the observation that Kafka still shows another value than was written.
+// Each write is counted as ineffective at most once. The count starts again if the shown value has changed, which suggests that
+// another client is writing.
+func (w Write) withIneffectiveResult(d difference) Write {
 	if w.Left != d.current.Value {
 		w.Misses = 0
 	}
@@ -149,7 +149,7 @@ func (w Write) withMiss(d difference) Write {
 	case d.shownByKafka:
 		w.Misses++
 	default:
-		w.Misses = maxMisses // the config is not shown at all, which no other client could have caused
+		w.Misses = maxIneffectiveWrites // the config is not shown at all, which no other client could have caused
 	}
 	w.Checked, w.Left = true, d.current.Value
 	return w

@@ -63,6 +63,8 @@ func controlsTieredStorage(config, value string) bool {
 	}
 }
 
+// tieredStorageWarning warns that a tiered storage config stays on the topic although spec.config lacks it. The user can end the
+// warning by adding the config to spec.config, with its current value or with a new one.
 func tieredStorageWarning(config, value string) Problem {
 	return Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: %s is missing, but it is not removed from the topic, because it controls tiered storage. "+

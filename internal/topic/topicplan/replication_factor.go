@@ -10,13 +10,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-// DecideReplicas decides what to do about a topic's replication factor. The replicas are moved by an engine (connection.Engine
-// in the topic controller), which identifies each change that it accepts by a session ID. All state of a change is in
-// status.replicasChange, so that another operator process can take over at any time.
+// DecideReplicas decides what to do about a topic's replication factor. The replicas are moved by an engine (connection.Engine in
+// the topic controller), which uses either Cruise Control or Sluice's built-in rebalancer. The engine identifies each change that
+// it accepts by a session ID. All state of a change is in status.replicasChange, so that another operator process can take over
+// at any time.
 func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	mismatched := mismatchedPartitions(in.Desired, in.Observed)
 	switch {
-	case in.needsReassignments(mismatched):
+	case in.lacksReassignmentList(mismatched):
 		// A reassignment may already be fixing the difference, so wait until the reassignments are known.
 		return in.planUnchanged("the reassignments in flight are not known", AfterBackoff)
 	case !in.Engine && len(mismatched) == 0:
@@ -69,8 +70,9 @@ type ReplicasInput struct {
 	// Engine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
 	Engine   bool
 	NoEngine string
-	// Progress is the engine's progress on the change in Current, and must be read before Observed. It is nil if it is unknown,
-	// and Fault may then have the error message.
+	// Progress is the engine's progress on the change in Current. The caller must ask for it before describing the topic, so that
+	// Observed already shows the result of a finished change. Progress is nil if it is unknown, and Fault may then have the error
+	// message.
 	Progress *replicationfactor.Progress
 	Fault    string
 }
@@ -90,8 +92,8 @@ const (
 
 // ReplicasPlan says what to do about a topic's replication factor. The zero value means that nothing has to be done.
 type ReplicasPlan struct {
-	// Next is the new status.replicasChange, or nil if there is no change. If Start is set, Started or NotStarted updates Next
-	// with the engine's answer.
+	// Next is the new status.replicasChange, or nil if there is no change. After the caller has asked the engine to start a
+	// change, it updates Next by calling the method Started or NotStarted.
 	Next *apiv1.ReplicasChange
 	// Start asks the engine for Next.TargetReplicas.
 	Start bool
@@ -103,9 +105,9 @@ type ReplicasPlan struct {
 	Reason string
 }
 
-// needsReassignments reports whether a decision would depend on reassignments that are not known. mismatched has the partitions
+// lacksReassignmentList reports whether a decision would depend on reassignments that are not known. mismatched has the partitions
 // whose replica count differs from the desired count.
-func (in ReplicasInput) needsReassignments(mismatched []int) bool {
+func (in ReplicasInput) lacksReassignmentList(mismatched []int) bool {
 	pending := in.Engine && in.Current != nil && Session(in.Current) == "" && in.Desired != BrokerDefault
 	return !in.Observed.MovingKnown && (len(mismatched) > 0 || pending)
 }
@@ -233,9 +235,9 @@ func (in ReplicasInput) noEngineProblem(mismatched []int) *Problem {
 		in.Observed.targetReplicaCount(mismatched[0]), in.Desired, formatRanges(mismatched), why)}
 }
 
-// hiddenReplicasWarning warns that spec.replicas cannot be checked, because this Kafka service does not list the replicas of
+// replicasNotListedWarning warns that spec.replicas cannot be checked, because this Kafka service does not list the replicas of
 // partitions.
-func hiddenReplicasWarning(desired Desired, observed *Observed) []Problem {
+func replicasNotListedWarning(desired Desired, observed *Observed) []Problem {
 	if desired.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
 		return nil
 	}

@@ -147,7 +147,7 @@ func TestReplicationFactorChangeWithoutARebalanceEngineIsNotSupported(t *testing
 	}
 }
 
-func TestReplicationFactorChangeIsOngoingOnceStartedAndOtherwiseStaysPending(t *testing.T) {
+func TestStatusShowsWhetherAReplicationFactorChangeCouldBeStarted(t *testing.T) {
 	plan := DecideReplicas(ReplicasInput{Current: pending(3, "old"), Desired: 3, Observed: observedReplicas(nil, 2), Engine: true})
 	if begun := plan.Started("s", "most"); begun.Start || begun.Recheck != Soon || !cmp.Equal(begun.Next, ongoing(3, "most")) {
 		t.Errorf("begun: %+v", begun)

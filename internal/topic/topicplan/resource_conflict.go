@@ -31,9 +31,9 @@ type Claim struct {
 	Resource types.NamespacedName
 	// Created is when the resource was created, to the second.
 	Created time.Time
-	// Recorded reports whether this process has seen the resource manage the topic.
+	// Recorded reports whether this process has recorded in memory that the resource manages the topic.
 	Recorded bool
-	// Proven reports whether the resource's status says that it manages the topic.
+	// Proven reports whether the resource's status proves that it manages the topic. Unlike Recorded, that survives a restart.
 	Proven bool
 	// Ready reports whether the resource is ready at its current generation.
 	Ready bool
@@ -60,9 +60,9 @@ func ClaimOf(t *apiv1.KafkaTopic, managerUID types.UID) (Claim, bool) {
 // Manager chooses which of the resources that name a topic manages it, and returns false if claims is empty. In this order, it
 // prefers the resource that:
 //   - is not being deleted,
-//   - already manages the topic, according to its status or to this process,
+//   - already manages the topic, according to either its status (Proven) or this process's memory (Recorded),
 //   - is older,
-//   - was seen by this process to manage the topic,
+//   - is Recorded, which breaks the tie if two resources of the same age both seem to manage the topic,
 //   - is Ready,
 //   - sorts first by namespace and name.
 //

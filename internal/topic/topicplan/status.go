@@ -203,8 +203,8 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 }
 
 // HasReport reports whether an operator has written a status that describes the resource's topic. The status KafkaNotFound on a
-// new resource does not count, because it says nothing about the topic. That status even remains after the Kafka is created, if
-// no operator manages the Kafka's topics.
+// new resource does not count, because it says nothing about the topic. If the Kafka is created later but no operator manages its
+// topics, nobody replaces that status.
 func HasReport(t *apiv1.KafkaTopic) bool {
 	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
 }

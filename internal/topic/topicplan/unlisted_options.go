@@ -35,7 +35,10 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 }
 
 // NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
-func NeverReset(config string) bool { return controlsTieredStorage(config, "true") }
+func NeverReset(config string) bool { return controlsTieredStorage(config, tieredStorageEnabled) }
+
+// tieredStorageEnabled is the value of a config such as remote.storage.enable while tiered storage is in use.
+const tieredStorageEnabled = "true"
 
 // ListedAgain reports whether Sluice will put a config back into an annotation instead of resetting it. That happens if the
 // update removes the whole annotation that listed the config. old may be nil.

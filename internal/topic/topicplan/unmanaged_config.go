@@ -89,7 +89,7 @@ const (
 // stays until Sluice has changed the config, even if a user has already removed it from the annotation. The names are parsed
 // from the warnings because Strimzi's status schema has no field for them.
 func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
-	if NeverReset(config) && Warned(t, tieredStorageWarning(config, "true")) {
+	if NeverReset(config) && Warned(t, tieredStorageWarning(config, tieredStorageEnabled)) {
 		return true
 	}
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {

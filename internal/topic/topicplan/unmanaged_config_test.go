@@ -8,7 +8,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestKafkaTopicManagesATopicIfItsStatusHasTheTopicIDOrIsReadyWithoutOne(t *testing.T) {
+func TestStatusDeterminesWhetherAKafkaTopicManagesATopic(t *testing.T) {
 	ready := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}
 	refused := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "False", Reason: apiv1.ReasonKafkaError}}
 	for name, test := range map[string]struct {
@@ -65,7 +65,7 @@ func TestAdoptionKeepsConfigsThatAreMissingFromTheSpec(t *testing.T) {
 	}
 }
 
-func TestAppendingToTheUnmanagedConfigAnnotationPreservesTheUsersEntries(t *testing.T) {
+func TestAnnotationKeepsItsEntriesWhenSluiceAppendsConfigNames(t *testing.T) {
 	for before, want := range map[string]string{"": "a,b", "X, y": "X, y,a,b", " x ,, ": " x,a,b"} {
 		got, problem := Listing{apiv1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
 		if got != want || problem != nil {
@@ -77,7 +77,7 @@ func TestAppendingToTheUnmanagedConfigAnnotationPreservesTheUsersEntries(t *test
 	}
 }
 
-func TestInvalidUnalterableConfigBlocksOnlyTheCreationOfATopic(t *testing.T) {
+func TestInvalidConfigMattersOnlyAtCreationIfSluiceMayNotAlterIt(t *testing.T) {
 	alterable, err := ParseAlterable("a")
 	if err != nil {
 		t.Fatal(err)

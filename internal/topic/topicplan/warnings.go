@@ -16,7 +16,7 @@ const maxNamesInMessage = 20
 // Warnings returns the warnings that do not depend on the planned changes. observed is nil if nothing is known about the topic.
 func Warnings(desired Desired, observed *Observed) []Problem {
 	return slices.Concat(desired.Warnings, throttleWarnings(desired),
-		minISRWarning(desired, observed), hiddenReplicasWarning(desired, observed))
+		minISRWarning(desired, observed), replicasNotListedWarning(desired, observed))
 }
 
 // specConfigWarnings warns about the configs in spec.config that are ignored, or applied only when the topic is created.
@@ -57,7 +57,7 @@ func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	return notices
 }
 
-// Finding says how an existing topic relates to the topic in the resource's status.
+// Finding says whether the observed topic belongs to the resource, and whether the resource's old status still describes it.
 type Finding struct {
 	// Moved reports that the resource came from another Kafka cluster, so that its status describes a topic in that other
 	// cluster.
@@ -125,6 +125,7 @@ func Recreated(t *apiv1.KafkaTopic, observed *Observed, justCreated bool) *Probl
 	}
 	lostConfigsNote := ""
 	if names := lostConfigs(t, observed); len(names) > 0 {
+		// These configs were set only in Kafka, and not in spec.config, so Sluice cannot restore them.
 		lostConfigsNote = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.",
 			words.List(names, maxNamesInMessage))
 	}
