@@ -173,7 +173,7 @@ func (r *reconciliation) adopt(ctx context.Context) {
 		switch listing := w.adoption.configsToKeep; {
 		case w.requeue.skipRestOfBatch, w.adoption.annotationRefused: // the patch failed, or admission rejected it
 		case w.managesTopic:
-			r.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
+			r.log(ctx, w, "Added options to the annotation that keeps them from being reset", "annotation", listing.Annotation, "options", listing.Options)
 		default:
 			w.managesTopic, w.adoption.done = true, true
 			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)

@@ -102,7 +102,7 @@ func configProblem(ops, heldBack []topicplan.ConfigOp, err error) topicplan.Prob
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
 		problem.Reason = apiv1.ReasonNotSupported
 		problem.Message += ". This Kafka cannot change options: set alterableConfig: " + topicplan.AlterableNone +
-			" for it (--alterable-topic-config), and change them with the tools of the service"
+			" for it (--alterable-topic-config), and change the options with your Kafka provider's own tools"
 	case !errors.Is(err, kafka.ErrAuthorization):
 		problem.Message += ". Correct the option or, if this Kafka does not let it be changed, list it in the annotation " + apiv1.AnnotationUnmanagedConfig
 	}

@@ -64,7 +64,7 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 	})
 	for _, w := range unconfirmed {
 		if w.deletionUnconfirmed && !w.requeue.skipRestOfBatch {
-			w.retry("stopped before it was read", 0)
+			w.retry("the batch was canceled before the API server confirmed the deletion", 0)
 		}
 	}
 }

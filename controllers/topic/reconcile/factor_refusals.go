@@ -145,6 +145,6 @@ func describeCordonedOrDrainingBrokers(brokerStates facts.Cluster) string {
 		return ""
 	}
 	slices.Sort(ids)
-	return fmt.Sprintf("These of the %d brokers accept no new replicas, because a scale-down is in progress or somebody cordoned them: %s. "+
-		"Sluice tries again until the other brokers are enough", len(brokerStates.Brokers), strings.Trim(fmt.Sprint(ids), "[]"))
+	return fmt.Sprintf("Some of the %d brokers accept no new replicas, because a scale-down is in progress or somebody cordoned them: %s. "+
+		"Sluice tries again until enough brokers are available for the replication factor", len(brokerStates.Brokers), strings.Trim(fmt.Sprint(ids), "[]"))
 }

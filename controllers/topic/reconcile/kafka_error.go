@@ -32,7 +32,8 @@ func (r *reconciliation) reportLastingErrors(context.Context) {
 		// what this batch has observed.
 		input.Waiting = true
 		s := topicplan.ReadyStatus(w.topic, input, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
-			"the Kafka cluster %s has not completed this request for more than %s, and Sluice tries again until it does: %s",
+			"the Kafka cluster %s has not completed a request to read, change or delete this topic for more than %s, "+
+				"and Sluice tries again until it does: %s",
 			r.cluster.ID(), r.config.UnreachableAfter, w.requeue.reason)}}, w.plan.Warnings, r.now)
 		w.setStatus(s)
 	}

@@ -201,7 +201,7 @@ func (o *Orphans) mayOrphanWhenUnreachable(ctx context.Context, name string) boo
 	case "":
 		return o.config.OrphanUnreachable
 	default:
-		log.Error(errors.New("unknown value"), "Keeping the resources of a namespace with an invalid annotation",
+		log.Error(errors.New("unknown value"), "The namespace has an invalid annotation: its deleted KafkaTopics keep waiting for Kafka",
 			"annotation", apiv1.AnnotationOnUnreachable, "value", policy, "known", []string{apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan})
 		return false
 	}

@@ -48,7 +48,7 @@ type observation struct {
 
 // Reasons why a loss cannot be counted.
 var (
-	errCompaction       = errors.New("it depends on how often keys repeat")
+	errCompaction       = errors.New("how many records compaction deletes depends on how often keys repeat")
 	errRemoteStorage    = errors.New("brokers do not report what is in remote storage")
 	errRetentionUnknown = errors.New("the new retention is unknown")
 )

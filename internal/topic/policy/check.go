@@ -254,7 +254,7 @@ func (c *checker) checkProtection() {
 	if !c.topic.Protected() {
 		fix := "set this annotation to " + apiv1.DeletionPolicyProtect
 		if c.Old.Protected() {
-			fix = `to lift it, first have the topic added to the policy's "except" list`
+			fix = `to remove the protection, first have the topic added to the policy's "except" list`
 		}
 		c.add(Violation{
 			Aspect: Protection, Key: apiv1.AnnotationDeletionPolicy, Value: c.topic.Annotations[apiv1.AnnotationDeletionPolicy],

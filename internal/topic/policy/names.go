@@ -35,7 +35,7 @@ func newNamePattern(text string) (*namePattern, error) {
 	}
 	switch {
 	case strings.HasSuffix(text, "-*"), strings.HasSuffix(text, "_*"):
-		return nil, errors.New("is a regular expression, in which any text is written as .* instead of *")
+		return nil, errors.New("must be a regular expression, not a wildcard pattern: write .* instead of *")
 	case strings.Contains(text, "$"+namespaceVariable):
 		return nil, errors.New("write " + namespaceVariable + " without the $")
 	}

@@ -161,7 +161,7 @@ func readExceptions(n node) []selector {
 		s := readSelector(item)
 		switch {
 		case len(s.labels) > 0:
-			item.addMistakef("whoever writes a KafkaTopic can set its labels, so they cannot grant an exception: use topics, namespaces or clusters")
+			item.addMistakef("whoever writes a KafkaTopic can set its labels, so labels cannot grant an exception: use topics, namespaces or clusters")
 		case len(item.Content) == 0:
 			item.addMistakef("would exempt all topics: add topics, namespaces or clusters")
 		}
@@ -257,7 +257,7 @@ func readBound(n node, definition configdef.Option) *bound {
 	readLimitInto := func(into *string) func(node) {
 		return func(n node) {
 			if *into = readValue(n); !b.isNumeric() {
-				n.addMistakef("%s is not a number: use oneOf", b.Name)
+				n.addMistakef("%s is not a numeric config, so it cannot have min or max: use oneOf", b.Name)
 			}
 		}
 	}
@@ -272,7 +272,7 @@ func readBound(n node, definition configdef.Option) *bound {
 	}
 	b.lowest, b.highest = b.toNumber(b.policyMin), b.toNumber(b.policyMax)
 	if _, isSatisfiable := b.suggest(""); !isSatisfiable && b.limitsValue() && len(n.file.mistakes) == earlierMistakes {
-		n.addMistakef("no value is %s: correct the limits", b.describeAllowedValues())
+		n.addMistakef("no value satisfies all of the limits (%s): correct the limits", b.describeAllowedValues())
 	}
 	return b
 }

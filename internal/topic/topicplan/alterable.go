@@ -85,7 +85,7 @@ func (a Alterable) unalterableWarning(unalterable []string) []Problem {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
+		"spec.config: this operator is configured to change %s, so changes of %s are ignored once the topic exists. "+
 			"To apply them, add the option to %s",
 		a, words.List(unalterable, maxNamesInMessage), a.Setting())}}
 }

@@ -40,7 +40,7 @@ func actionForDeletedResource(in ActionInput) ActionPlan {
 	case IsInternal(in.Topic.ClaimedName()):
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", Keeps: true}
 	case len(in.Topic.ClaimedName()) > configdef.MaxStringBytes:
-		return ActionPlan{Action: Release, Reason: "it is deleted and no topic can have its name"}
+		return ActionPlan{Action: Release, Reason: "it is deleted and its topic name is too long to exist in Kafka"}
 	case hasManager && !manager.Deleting && manager.Resource != keyOf(in.Topic):
 		return ActionPlan{Action: Release, KeptFor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
 	case in.ProtectedBy != nil:

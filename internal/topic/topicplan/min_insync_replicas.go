@@ -26,7 +26,7 @@ func minISRWarning(desired Desired, observed *Observed) []Problem {
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.replicas: the replication factor %d is lower than %s, which is %d (%s): "+
-			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease the option",
+			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease min.insync.replicas",
 		factor, MinInSync, minISR, source)}}
 }
 

@@ -208,7 +208,7 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 		},
 		"a created topic is not mistaken for the one before it": {
 			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, ID: "new", Partitions: 3},
-			want: Plan{Stale: "the topic is shown as it was before it was created"},
+			want: Plan{Stale: "Kafka still shows an older topic of the same name"},
 		},
 		"a topic of Kafka's own is not created": {
 			desired: Desired{Partitions: 3, Replicas: BrokerDefault, Internal: true}, wantProblems: []string{"creates it on first use"},

@@ -198,7 +198,7 @@ func describeStaleness(observed *Observed, recent RecentWrites, now time.Time) s
 	case observed == nil:
 		return cmp.Or(recent.Exists, "the topic was created but is not shown yet")
 	case recent.ID != "" && recent.ID != observed.ID:
-		return "the topic is shown as it was before it was created"
+		return "Kafka still shows an older topic of the same name"
 	case observed.Partitions < recent.Partitions:
 		return fmt.Sprintf("the topic has %d partitions but %d are shown", recent.Partitions, observed.Partitions)
 	}

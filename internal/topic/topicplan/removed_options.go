@@ -88,7 +88,8 @@ func throttleWarnings(desired Desired) []Problem {
 	for _, name := range []string{followerThrottleConfig, leaderThrottleConfig} {
 		if _, ok := desired.Config[name]; ok {
 			warnings = append(warnings, Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-				"spec.config[%s]: tools that move replicas set this option themselves, and the two overwrite each other. Remove it", name)})
+				"spec.config[%s]: tools that move replicas set this option themselves, so they and Sluice overwrite each other's value. "+
+					"Remove the option", name)})
 		}
 	}
 	return warnings

@@ -141,7 +141,7 @@ func (in ReplicasInput) planEndedChange(mismatched []int) ReplicasPlan {
 	case len(mismatched) == 0 && len(in.Observed.Moving) == 0:
 		return ReplicasPlan{Reason: "the session is over and nothing differs"}
 	case len(mismatched) == 0 && in.Desired == BrokerDefault:
-		return ReplicasPlan{Reason: "the session is over and no number is desired"}
+		return ReplicasPlan{Reason: "the session is over and spec.replicas is not set"}
 	case len(mismatched) == 0:
 		return in.planPending("", "a reassignment in flight fixes the difference", Soon)
 	case in.Progress.State == replicationfactor.Failed:

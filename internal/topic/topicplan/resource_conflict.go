@@ -21,7 +21,8 @@ func checkConflict(in ActionInput) (ActionPlan, bool) {
 		return ActionPlan{}, false
 	}
 	return refuse(apiv1.ReasonResourceConflict, fmt.Sprintf(
-		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, or annotate one of the two %s=false and then delete it",
+		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, "+
+			"or annotate one of the two resources with %s=false and then delete that resource",
 		in.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
 }
 
