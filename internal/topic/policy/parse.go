@@ -161,7 +161,7 @@ func readExceptions(n node) []selector {
 		s := readSelector(item)
 		switch {
 		case len(s.labels) > 0:
-			item.addMistakef("whoever writes a KafkaTopic can set its labels, so they cannot grant an exception: use topics, namespaces or clusters")
+			item.addMistakef("whoever writes a KafkaTopic can set its labels, so labels cannot grant an exception: use topics, namespaces or clusters")
 		case len(item.Content) == 0:
 			item.addMistakef("would exempt all topics: add topics, namespaces or clusters")
 		}
@@ -229,9 +229,10 @@ func readConfigs(n node) []*bound {
 			all = append(all, readBound(value, definition))
 			continue
 		}
-		synonym, _ := configdef.TopicOfSynonym(key.Value)
+		// The key may be a broker config, such as log.retention.ms. In that case, suggest the corresponding topic config.
+		topicConfig, _ := configdef.TopicOfSynonym(key.Value)
 		similar, _ := words.Nearest(key.Value, configdef.TopicNames())
-		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(synonym.Name, similar, "a name such as retention.ms"))
+		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(topicConfig.Name, similar, "a name such as retention.ms"))
 	}
 	return all
 }
@@ -256,22 +257,22 @@ func readBound(n node, definition configdef.Option) *bound {
 	readLimitInto := func(into *string) func(node) {
 		return func(n node) {
 			if *into = readValue(n); !b.isNumeric() {
-				n.addMistakef("%s is not a number: use oneOf", b.Name)
+				n.addMistakef("%s is not a numeric config, so it cannot have min or max: use oneOf", b.Name)
 			}
 		}
 	}
 	if n.Kind == yaml.MappingNode {
 		n.readFields(fieldReaders{
-			"min": readLimitInto(&b.min), "max": readLimitInto(&b.max),
+			"min": readLimitInto(&b.policyMin), "max": readLimitInto(&b.policyMax),
 			"oneOf": readListInto(&b.oneOf), "noneOf": readListInto(&b.noneOf),
 			"required": func(n node) { b.required = n.boolean() },
 		})
 	} else {
 		readListInto(&b.oneOf)(n)
 	}
-	b.lowest, b.highest = b.toNumber(b.min), b.toNumber(b.max)
+	b.lowest, b.highest = b.toNumber(b.policyMin), b.toNumber(b.policyMax)
 	if _, isSatisfiable := b.suggest(""); !isSatisfiable && b.limitsValue() && len(n.file.mistakes) == earlierMistakes {
-		n.addMistakef("no value is %s: correct the limits", b.describeAllowedValues())
+		n.addMistakef("no value satisfies all of the limits (%s): correct the limits", b.describeAllowedValues())
 	}
 	return b
 }

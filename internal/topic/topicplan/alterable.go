@@ -47,13 +47,14 @@ const (
 	AlterableNone = "NONE"
 )
 
-// OfEntry returns a copy whose messages say that the list comes from the named entry of the Helm chart's externalClusters.
+// OfEntry returns a copy that records where the list comes from: the named entry of the Helm chart's externalClusters. That
+// affects only messages.
 func (a Alterable) OfEntry(name string) Alterable {
 	a.externalCluster = name
 	return a
 }
 
-// Setting names the setting that the list comes from, for a message.
+// Setting names the operator flag or Helm value that the list comes from, for a message.
 func (a Alterable) Setting() string {
 	if a.externalCluster == "" {
 		return "the operator's --alterable-topic-config"
@@ -66,7 +67,7 @@ func (a Alterable) Allows(config string) bool {
 	return !a.limited || a.names[strings.ToLower(config)]
 }
 
-// String describes the configs for a message.
+// String describes the configs for a message. Messages call topic configs "options".
 func (a Alterable) String() string {
 	switch {
 	case !a.limited:
@@ -84,7 +85,7 @@ func (a Alterable) unalterableWarning(unalterable []string) []Problem {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
+		"spec.config: this operator is configured to change %s, so changes of %s are ignored once the topic exists. "+
 			"To apply them, add the option to %s",
 		a, words.List(unalterable, maxNamesInMessage), a.Setting())}}
 }

@@ -26,7 +26,7 @@ func minISRWarning(desired Desired, observed *Observed) []Problem {
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.replicas: the replication factor %d is lower than %s, which is %d (%s): "+
-			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease the option",
+			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease min.insync.replicas",
 		factor, MinInSync, minISR, source)}}
 }
 
@@ -49,7 +49,8 @@ func effectiveMinISR(desired Desired, observed *Observed) (int64, string) {
 	}
 	switch o, shown := observed.Options[MinInSync]; {
 	case !shown, o.Dynamic && desired.removesIfNotInSpec(MinInSync):
-		// The value is hidden, or is about to be removed from the topic. After the removal, the default is checked.
+		// Either Kafka does not show the config, or Sluice is about to remove it from the topic. The default that replaces it is
+		// unknown until a later reconciliation describes the topic again.
 		return 0, ""
 	case o.Dynamic:
 		return parseCount(o.Value), "set on the topic"

@@ -63,6 +63,8 @@ func controlsTieredStorage(config, value string) bool {
 	}
 }
 
+// tieredStorageWarning warns that a tiered storage config stays on the topic although spec.config lacks it. The user can end the
+// warning by adding the config to spec.config, with its current value or with a new one.
 func tieredStorageWarning(config, value string) Problem {
 	return Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: %s is missing, but it is not removed from the topic, because it controls tiered storage. "+
@@ -86,7 +88,8 @@ func throttleWarnings(desired Desired) []Problem {
 	for _, name := range []string{followerThrottleConfig, leaderThrottleConfig} {
 		if _, ok := desired.Config[name]; ok {
 			warnings = append(warnings, Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-				"spec.config[%s]: tools that move replicas set this option themselves, and the two overwrite each other. Remove it", name)})
+				"spec.config[%s]: tools that move replicas set this option themselves, so they and Sluice overwrite each other's value. "+
+					"Remove the option", name)})
 		}
 	}
 	return warnings

@@ -21,7 +21,8 @@ func checkConflict(in ActionInput) (ActionPlan, bool) {
 		return ActionPlan{}, false
 	}
 	return refuse(apiv1.ReasonResourceConflict, fmt.Sprintf(
-		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, or annotate one of the two %s=false and then delete it",
+		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, "+
+			"or annotate one of the two resources with %s=false and then delete that resource",
 		in.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
 }
 
@@ -31,9 +32,9 @@ type Claim struct {
 	Resource types.NamespacedName
 	// Created is when the resource was created, to the second.
 	Created time.Time
-	// Recorded reports whether this process has seen the resource manage the topic.
+	// Recorded reports whether this process has recorded in memory that the resource manages the topic.
 	Recorded bool
-	// Proven reports whether the resource's status says that it manages the topic.
+	// Proven reports whether the resource's status proves that it manages the topic. Unlike Recorded, that survives a restart.
 	Proven bool
 	// Ready reports whether the resource is ready at its current generation.
 	Ready bool
@@ -60,9 +61,9 @@ func ClaimOf(t *apiv1.KafkaTopic, managerUID types.UID) (Claim, bool) {
 // Manager chooses which of the resources that name a topic manages it, and returns false if claims is empty. In this order, it
 // prefers the resource that:
 //   - is not being deleted,
-//   - already manages the topic, according to its status or to this process,
+//   - already manages the topic, according to either its status (Proven) or this process's memory (Recorded),
 //   - is older,
-//   - was seen by this process to manage the topic,
+//   - is Recorded, which breaks the tie if two resources of the same age both seem to manage the topic,
 //   - is Ready,
 //   - sorts first by namespace and name.
 //
