@@ -51,6 +51,8 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 				parsePercent("--disk-limit", opts.diskLimit, &opts.DiskLimit)); err != nil {
 				return err
 			}
+			// Errors from here on are wrapped in runError. A bare error counts as a usage error, and is printed with a hint at
+			// --help.
 			if err := runCheck(cmd, opts); err != nil {
 				return runError{err}
 			}
@@ -62,6 +64,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers or controllers with these `IDS`, such as 3,4 or 3-5")
 	f.StringArrayVar(&opts.racks, "without-rack", nil, "only check what would break without the brokers of this `RACK`")
 	f.StringArrayVar(&opts.ExcludedTopics, "exclude-topics", nil, "do not check these `TOPICS`: names or regular expressions, separated by commas")
+	// A disk is reported from 85% usage on. --disk-limit can raise that threshold, but cannot lower it.
 	f.StringVar(&opts.diskLimit, "disk-limit", "", "report a disk as nearly full only if it has reached both 85% and this `PERCENT`")
 	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
 	completeFlagValues(cmd, "output", check.Formats...)
@@ -92,6 +95,7 @@ func runCheck(cmd *cobra.Command, opts checkOptions) error {
 		return err
 	}
 	defer client.Close()
+	// The report suggests follow-up commands, which repeat the program name and the connection flags of this command.
 	opts.Program = strings.Fields(cmd.Root().CommandPath())
 	opts.Connection = opts.connection.arguments()
 	if opts.Output == check.FormatTable { // no progress with -o json, since scripts may parse stdout and stderr together

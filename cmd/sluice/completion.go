@@ -21,9 +21,9 @@ func completeFlagWithFunc(cmd *cobra.Command, flag string, values cobra.Completi
 	_ = cmd.RegisterFlagCompletionFunc(flag, values) // fails only for a wrong flag name, which a test would catch
 }
 
-// limitFileCompletionToPaths turns off the completion of file names, except for flags and arguments that take a path. Completion
-// never contacts a cluster, so that the Tab key always responds immediately.
-func limitFileCompletionToPaths(cmd *cobra.Command) {
+// disableFileCompletionForNonPaths turns off the completion of file names, except for flags and arguments that take a path.
+// Completion never contacts a cluster, so that the Tab key always responds immediately.
+func disableFileCompletionForNonPaths(cmd *cobra.Command) {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}

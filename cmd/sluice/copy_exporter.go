@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// newCopyExporterCommand returns the command with which an init container copies the metrics exporter into a Kafka pod. It is
-// needed because Sluice's image has no cp.
-func newCopyExporterCommand() *cobra.Command {
+// newCopyMetricsExporterCommand returns the command with which an init container copies the metrics exporter into a Kafka pod. It
+// is needed because Sluice's image has no cp.
+func newCopyMetricsExporterCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:     brokerpod.CopyExporter + " FROM TO",
 		Short:   "Copy the metrics exporter into a Kafka pod",

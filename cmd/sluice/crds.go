@@ -46,9 +46,9 @@ func ensureCRDs(ctx context.Context, config *rest.Config, install bool) error {
 	return crds.Install(ctx, c)
 }
 
-// addStrimziCheck adds a background check to the manager. Sluice's CRDs have the same names as Strimzi's, and the check warns if
-// Strimzi's operator runs in a Kubernetes cluster that has Sluice's version of the CRDs.
-func addStrimziCheck(mgr ctrl.Manager, opts options.Operator) error {
+// addStrimziCRDConflictCheck adds a background check to the manager. Sluice's CRDs have the same names as Strimzi's, and the
+// check warns if Strimzi's operator runs in a Kubernetes cluster that has Sluice's version of the CRDs.
+func addStrimziCRDConflictCheck(mgr ctrl.Manager, opts options.Operator) error {
 	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("creating a client for the API server's schemas: %w", err)

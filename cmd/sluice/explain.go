@@ -56,9 +56,9 @@ func completeRuleNames(_ *cobra.Command, args []string, prefix string) ([]cobra.
 	return names, cobra.ShellCompDirectiveNoFileComp
 }
 
-// suggestExplain finds the first error in a report of `sluice validate` that names a rule, and prints the `sluice explain`
-// command for that rule.
-func suggestExplain(cmd *cobra.Command, report *validate.Report) {
+// printExplainCommandHint finds the first error in a report of `sluice validate` that names a rule, and prints the `sluice
+// explain` command for that rule.
+func printExplainCommandHint(cmd *cobra.Command, report *validate.Report) {
 	for _, m := range report.Messages {
 		if m.Severity == validate.Error && m.Rule != "" {
 			fmt.Fprintf(cmd.ErrOrStderr(), "For details, run '%s explain %s'.\n", cmd.Root().CommandPath(), m.Rule)

@@ -23,6 +23,10 @@ type exportOptions struct {
 	export.Options
 }
 
+// newExportCommand returns `sluice export`. Its help uses three terms. A "protected" KafkaTopic has a deletion-policy annotation
+// that guards its topic against accidental deletion. A "policy" is an administrator's rule for topics, such as a maximum
+// retention.ms. An "external cluster" has no Kafka resource, so the webhook does not know its broker defaults, and can check a
+// policy only against values that the manifest sets.
 func newExportCommand() *cobra.Command {
 	var opts exportOptions
 	cmd := &cobra.Command{
@@ -49,6 +53,8 @@ run, and 3 if it left out topics whose configs it could not read.`,
 			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()), opts.parseFlags()); err != nil {
 				return err
 			}
+			// Errors from here on are wrapped in runError. A bare error counts as a usage error, and is printed with a hint at
+			// --help.
 			if err := runExport(cmd, opts); err != nil {
 				return runError{err}
 			}
@@ -87,6 +93,7 @@ func runExport(cmd *cobra.Command, opts exportOptions) (err error) {
 		return err
 	}
 	for _, p := range opts.Policies {
+		// DependsOn reports whether the policy's result depends on a topic's namespace, and whether it depends on its cluster.
 		if needsNamespace, _ := p.DependsOn(); needsNamespace && opts.Namespace == "" {
 			return fmt.Errorf("--namespace is missing, and the policy %s depends on it: name the namespace that the manifests are for", p.Name)
 		}

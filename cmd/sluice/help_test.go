@@ -35,7 +35,7 @@ func TestHelpFitsATerminalAndListsEveryFlagOnce(t *testing.T) {
 	}
 }
 
-func TestHelpOfRebalanceGroupsAllFlagsAndMentionsTheRollback(t *testing.T) {
+func TestRebalanceHelpPutsEveryFlagUnderAHeading(t *testing.T) {
 	help, _, _ := run(t, "", "rebalance", "--help")
 	_, others, _ := strings.Cut(help, "Other flags:\n")
 	if strings.Count(others, "--") != 1 || !strings.Contains(others, "--help") || !strings.Contains(help, "sluice-rollback-") {

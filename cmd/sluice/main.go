@@ -38,7 +38,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	case errors.Is(err, errManifestRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
 		return 1 // the command has already printed the reason
 	case errors.Is(err, check.ErrUnknown), errors.Is(err, export.ErrIncomplete):
-		return 3
+		return 3 // the command ran, but could not read everything from Kafka
 	}
 	if isUsageError(err) {
 		err = explainUsageError(cmd, args, err)
@@ -84,9 +84,9 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
 	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(),
-		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyExporterCommand(), newVersionCommand())
+		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyMetricsExporterCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
-		limitFileCompletionToPaths(cmd)
+		disableFileCompletionForNonPaths(cmd)
 	}
 	return root
 }

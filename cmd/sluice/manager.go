@@ -61,6 +61,7 @@ func managerOptions(opts options.Operator, certSource *certs.Source, log logr.Lo
 		Logger: log,
 		Cache: cache.Options{
 			DefaultTransform: shrinkCachedObjects(), NewInformer: newInformer,
+			// Of the ConfigMaps, cache only those that the webhooks need. Cache only the namespaces that the operator watches.
 			ByObject: webhooks.Cached(), DefaultNamespaces: controllers.Watched(opts),
 		},
 		Client: client.Options{
@@ -74,11 +75,11 @@ func managerOptions(opts options.Operator, certSource *certs.Source, log logr.Lo
 			Port:    opts.Webhooks.Port,
 			TLSOpts: []func(*tls.Config){certSource.Configure},
 		}),
-		HealthProbeBindAddress: opts.Serving.HealthProbeBindAddress,
-		LeaderElection:         opts.LeaderElect,
-		LeaderElectionID:       apiv1.LeaderLease,
+		HealthProbeBindAddress:  opts.Serving.HealthProbeBindAddress,
+		LeaderElection:          opts.LeaderElect,
+		LeaderElectionID:        apiv1.LeaderLease,
+		LeaderElectionNamespace: opts.Namespace,
 		// Releasing the Lease on shutdown is safe, because the process exits as soon as the manager has stopped.
-		LeaderElectionNamespace:       opts.Namespace,
 		LeaderElectionReleaseOnCancel: true,
 	}
 }
@@ -103,7 +104,7 @@ func newInformer(listWatcher toolscache.ListerWatcher, exampleObject runtime.Obj
 	case *apiv1.KafkaTopic:
 		indexers = toolscache.Indexers{}
 	case *corev1.ConfigMap:
-		return labelled.NewInformer(listWatcher, exampleObject, resync, indexers)
+		return labelled.NewInformer(listWatcher, exampleObject, resync, indexers) // shrinks each page of the initial list
 	}
 	return toolscache.NewSharedIndexInformer(listWatcher, exampleObject, resync, indexers)
 }
@@ -144,7 +145,7 @@ func metricsOptions(opts options.Operator, certSource *certs.Source) metricsserv
 	m := metricsserver.Options{BindAddress: opts.Serving.MetricsBindAddress}
 	if opts.Serving.MetricsSecure {
 		m.SecureServing = true
-		m.FilterProvider = metrics.Guard
+		m.FilterProvider = metrics.Guard // authenticates and authorizes each request
 		if opts.Webhooks.Enabled {
 			// The metrics server shares the webhook certificate. Without webhooks, it generates a self-signed certificate.
 			m.TLSOpts = []func(*tls.Config){certSource.Configure}

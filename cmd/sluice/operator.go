@@ -98,7 +98,7 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 			return err
 		}
 	}
-	if err := errors.Join(controllers.Add(mgr, opts), addStrimziCheck(mgr, opts)); err != nil {
+	if err := errors.Join(controllers.Add(mgr, opts), addStrimziCRDConflictCheck(mgr, opts)); err != nil {
 		return err
 	}
 	if err := health.register(mgr); err != nil {
@@ -125,8 +125,9 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 		MutatingConfiguration:   opts.Webhooks.MutatingConfiguration,
 		Validity:                opts.Certificates.Validity,
 		PropagationDelay:        opts.Certificates.PropagationDelay,
-		RetireAfter:             opts.Certificates.RetireAfter,
-		Clock:                   clock.RealClock{},
+		// RetireAfter is how long an old CA stays in the caBundle.
+		RetireAfter: opts.Certificates.RetireAfter,
+		Clock:       clock.RealClock{},
 	})
 	if err != nil {
 		return fmt.Errorf("preparing the serving certificate: %w", err)
@@ -140,6 +141,8 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 		if err != nil {
 			return err
 		}
+		// c.ReplicasEngine names the component that changes the replication factors of the cluster's topics. The webhooks only
+		// need to know whether there is one.
 		externalClusters = append(externalClusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces,
 			ReplicasEngine: c.ReplicasEngine != "", Alterable: alterableConfigs})
 	}

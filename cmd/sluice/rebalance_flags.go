@@ -95,7 +95,7 @@ func (o *rebalanceOptions) parseFlags(cmd *cobra.Command) error {
 		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
 			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
 	}
-	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o)); err != nil {
+	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlagsWithExecute(flags), refuseIncompatible(flags, o)); err != nil {
 		return err
 	}
 	// parseValues relies on the checks above, so it cannot join them: cmp.Or evaluates all of its arguments.
@@ -185,6 +185,7 @@ func (o *rebalanceOptions) setMode() {
 		o.Operation.Mode, o.Operation.Brokers = placement.AddBrokers, o.addBrokers
 	case len(o.removeDisks) > 0:
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
+	// --relieve frees space on the disks that are fuller than the given percentage.
 	case o.relievePercent != "":
 		o.Operation.Mode = placement.Relieve
 	case o.replicationFactor != "":

@@ -18,8 +18,9 @@ var allowedWithExecute = []string{
 	"dry-run", "yes", "stop", "plan", "output",
 }
 
-// refusePlanningFlags returns an error if --execute is combined with a planning flag, which would otherwise be silently ignored.
-func refusePlanningFlags(flags *pflag.FlagSet) (err error) {
+// refusePlanningFlagsWithExecute returns an error if --execute is combined with a planning flag, which would otherwise be
+// silently ignored.
+func refusePlanningFlagsWithExecute(flags *pflag.FlagSet) (err error) {
 	flags.Visit(func(f *pflag.Flag) {
 		if flags.Changed("execute") && !slices.Contains(allowedWithExecute, f.Name) {
 			err = fmt.Errorf("--%s says what to plan, but --execute runs a plan as it is: remove one of them", f.Name)

@@ -25,7 +25,7 @@ const snapshot = `{"at":"2026-05-04T03:02:01Z","clusterID":"abc","metadataVersio
 {"topic":"t","id":0,"replicas":[0],"leader":0,"bytes":100,"logDirs":[0]}
 `
 
-func TestRebalancePlansFromASnapshotWithoutACluster(t *testing.T) {
+func TestRebalanceCanBePlannedOfflineFromASnapshotFile(t *testing.T) {
 	file := write(t, t.TempDir(), "cluster.json", snapshot)
 	for name, c := range map[string]struct {
 		args []string

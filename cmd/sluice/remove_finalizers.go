@@ -62,6 +62,8 @@ The flags describe the installation that was removed.`,
 	fs.StringSliceVar(&f.WatchNamespaces, "watch-namespaces", nil, "namespaces of the resources; empty for all")
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
 	fs.StringVar(&f.topicSelector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
+	// An external cluster is a Kafka cluster without a Kafka resource. NAMESPACE is a namespace with KafkaTopics for that
+	// cluster, and NAME is the value of their label strimzi.io/cluster.
 	fs.StringSliceVar(&f.externalClusters, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each namespace that contains its KafkaTopics")
 	completeFlagValues(cmd, "controllers", options.Default().Controllers...)
 	return cmd

@@ -24,6 +24,8 @@ type statusOptions struct {
 	status.Options
 }
 
+// newStatusCommand returns `sluice status`. In its help and output, "moving" means replicas or partition leaders that are being
+// moved, and "waiting" means changes that are blocked or pending, such as a scale-down.
 func newStatusCommand() *cobra.Command {
 	var opts statusOptions
 	cmd := &cobra.Command{

@@ -30,6 +30,8 @@ type topOptions struct {
 	top.Options
 }
 
+// newTopCommand returns `sluice top`. The "verdict" in its help is the main finding about the load, such as that one partition
+// overloads a broker.
 func newTopCommand() *cobra.Command {
 	var opts topOptions
 	cmd := &cobra.Command{

@@ -24,6 +24,8 @@ import (
 func newTopicOnlyCommand() *cobra.Command {
 	opts := options.DefaultTopicOnly()
 	cmd := &cobra.Command{
+		// The Deployment of Strimzi's topic operator passes the path of a start script as the container's argument. This command
+		// has that path as its name, so users only need to replace the image.
 		Use:     options.TopicOnlyScript,
 		Short:   "Run only the topic controller, to replace Strimzi's topic operator",
 		GroupID: groupOperator,
@@ -32,8 +34,7 @@ func newTopicOnlyCommand() *cobra.Command {
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
 			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
 			"Stops on SIGTERM or Ctrl-C.",
-		// Users never type this command. The Deployment of Strimzi's topic operator passes the path of a start script as the
-		// container's argument. This command has that path as its name, so users only need to replace the image.
+		// Users never type this command.
 		Hidden: true,
 		Args:   refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -53,7 +53,7 @@ func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t
 }
 
 // Strimzi's Deployment runs the script with its path.
-func TestTopicOnlyCommandRunsIfTheArgumentIsStrimzisStartScript(t *testing.T) {
+func TestStrimzisContainerArgumentSelectsTheStandaloneTopicController(t *testing.T) {
 	cmd, rest, err := newRootCommand().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
 	if err != nil || len(rest) > 0 || cmd.Name() != options.TopicOnlyScript {
 		t.Fatalf("found %s with %v, %v", cmd.Name(), rest, err)

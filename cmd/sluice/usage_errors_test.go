@@ -146,7 +146,7 @@ func TestInvalidEnvironmentVariableOfTheOperatorIsExplained(t *testing.T) {
 	}
 }
 
-func TestErrorsEscapeControlCharactersInArguments(t *testing.T) {
+func TestControlCharactersFromArgumentsAreEscapedInErrorMessages(t *testing.T) {
 	const hostile = "a\x1b[2J\u009b\n::error::x ##[error]y"
 	for _, args := range [][]string{
 		{hostile}, {"validate", hostile}, {"validate", "--" + hostile}, {"top", hostile}, {"top", "--bootstrap-server", hostile},

@@ -28,6 +28,8 @@ const validateCommandName = "validate"
 // errManifestRefused is returned if a manifest would be refused.
 var errManifestRefused = errors.New("a manifest would be refused")
 
+// newValidateCommand returns `sluice validate`. In its help, "what is lost" means the records that applying the manifests would
+// delete.
 func newValidateCommand() *cobra.Command {
 	var opts validateOptions
 	cmd := &cobra.Command{
@@ -73,6 +75,8 @@ with 2 if it could not run.`,
 // exits, and Go's default of 100 would let the heap grow to twice their size.
 const validateGCPercent = 30
 
+// runValidate checks the manifests and prints the report. It returns a mistake on the command line as a bare error, which is
+// printed with a hint at --help. Other failures are wrapped in runError, which omits that hint.
 func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(validateGCPercent)
@@ -113,7 +117,7 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), report.Summary())
 	if opts.output == validate.FormatText {
-		suggestExplain(cmd, report)
+		printExplainCommandHint(cmd, report)
 	}
 	if runErr == nil && report.Count(validate.Error) > 0 {
 		return errManifestRefused

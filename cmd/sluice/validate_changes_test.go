@@ -38,7 +38,7 @@ func validateJSON(t *testing.T, stdin, args string) (messages []validate.Message
 	return report.Messages, code
 }
 
-func TestValidateWithOldFilesGivesTheExpectedResultForEachChangeCase(t *testing.T) {
+func TestValidateFindsUnsafeEditsByComparingWithThePreviousManifests(t *testing.T) {
 	all, err := cases.Changes()
 	if err != nil {
 		t.Fatal(err)
@@ -171,7 +171,7 @@ func TestGitHubOutputWarnsOfADeletedManifestAtItsPathInTheRepository(t *testing.
 	}
 }
 
-func TestTopicThatGainsANamespaceIsStillComparedWithItsOldManifest(t *testing.T) {
+func TestValidateFindsThePreviousManifestWhenAnEditAddsTheNamespaceField(t *testing.T) {
 	now := strings.Replace(cases.Short("retention.ms: 1").Topic("a"), `"name"`, `"namespace": "shop", "name"`, 1)
 	for old, want := range map[string]validate.Severity{"retention.ms: 2": validate.Warning, `retention.ms: 2, partitions: "3"`: validate.Note} {
 		inFolder(t, map[string]string{"old/a.yaml": cases.Short(old).Topic("a"), "new/a.yaml": now})

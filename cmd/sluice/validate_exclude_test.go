@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestValidateSkipsFilesGivenToTheExcludeOrOldFlagUnlessNamedExplicitly(t *testing.T) {
+func TestValidateSkipsExcludedAndPreviousManifestsWhenReadingAFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, dir, "topics/good.yaml", goodTopic)

@@ -23,7 +23,7 @@ func violations(t *testing.T, stdin, args string) string {
 	return strings.Join(rules, " ")
 }
 
-func TestPoliciesForRealWorldTopicConventionsAcceptGoodTopicsAndRefuseBadOnes(t *testing.T) {
+func TestTopicPoliciesCanEnforcePublishedConventions(t *testing.T) {
 	published, err := cases.PublishedRules()
 	policies, policiesErr := published.Policies()
 	if err := errors.Join(err, policiesErr); err != nil {
@@ -41,7 +41,7 @@ func TestPoliciesForRealWorldTopicConventionsAcceptGoodTopicsAndRefuseBadOnes(t 
 	}
 }
 
-func TestPoliciesRefuseOnlyTheViolationsThatAnUpdateAdds(t *testing.T) {
+func TestTopicPoliciesRefuseAnUpdateOnlyIfItAddsOrWorsensAViolation(t *testing.T) {
 	const (
 		second, names = "config: {retention.ms: {max: 1s}}", `topicName: '{namespace}\..+'`
 		unmanaged     = `strimzi.io/managed: "false"`
@@ -91,7 +91,7 @@ func TestDevAndProdFoldersCountSeparatelyTowardAPolicysPartitionLimit(t *testing
 	}
 }
 
-func TestNamespacedPolicyIsReportedAsNotCheckedForATopicWithoutANamespace(t *testing.T) {
+func TestValidateCannotCheckANamespaceSpecificTopicPolicyIfTheTopicHasNoNamespace(t *testing.T) {
 	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, match: {namespaces: [shop]}, replicas: 3}]"})
 	if got := violations(t, cases.Short("replicas: 1").Topic("a"), "-f -"); got != "not-checked" {
 		t.Errorf("got %q", got)
@@ -120,7 +120,7 @@ func TestValidateSuggestsKeepingThePartitionCountIfItAlreadyExceedsThePolicyLimi
 	}
 }
 
-func TestTopicRetentionAboveThePolicyLimitIsRefusedEvenIfItEqualsTheNewBrokerDefault(t *testing.T) {
+func TestExcessiveRetentionIsRefusedEvenIfTheBrokerDefaultIsRaisedToMatch(t *testing.T) {
 	both := func(kafka, topic string) string {
 		return cases.Short(kafka).Kafka() + "\n---\n" + cases.Short(topic).Topic("a")
 	}
@@ -130,7 +130,7 @@ func TestTopicRetentionAboveThePolicyLimitIsRefusedEvenIfItEqualsTheNewBrokerDef
 	}
 }
 
-func TestExportNeedsTheNamespaceIfAPolicyDependsOnIt(t *testing.T) {
+func TestTopicExportRequiresTheNamespaceFlagIfAPolicyIsNamespaceSpecific(t *testing.T) {
 	t.Parallel()
 	_, errOut, code := run(t, "", "export", "--bootstrap-server", "127.0.0.1:1", "--cluster", "c", "--policies", "../../examples/values/policies.yaml")
 	if code != 2 || !strings.Contains(errOut, "--namespace is missing") {

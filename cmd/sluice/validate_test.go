@@ -32,8 +32,8 @@ func write(t testing.TB, dir, name, text string) string {
 	return path
 }
 
-// TestValidateAcceptsWarnsOrRefusesEachManifestOfTheWebhookTestCases runs every case through the whole command.
-func TestValidateAcceptsWarnsOrRefusesEachManifestOfTheWebhookTestCases(t *testing.T) {
+// TestValidateReachesTheSameVerdictsAsTheWebhooks runs every case through the whole command.
+func TestValidateReachesTheSameVerdictsAsTheWebhooks(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {

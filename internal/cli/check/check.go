@@ -188,6 +188,8 @@ func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) 
 	r := Result{ClusterID: fullCluster.Registration.ClusterID, BrokerCount: len(fullCluster.Registration.Brokers),
 		Quorum: quorumOf(fullCluster), ExcludedTopics: []string{}}
 	for i := range fullCluster.Partitions {
+		// Skip partitions that are known only from a reassignment. The metadata omits them, for example because ACLs hide the
+		// topic.
 		if !fullCluster.Partitions[i].Unlisted {
 			r.PartitionCount++
 		}

@@ -86,7 +86,7 @@ func TestVerdictDistinguishesHealthyAtRiskAndUnreadableClusters(t *testing.T) {
 	}
 }
 
-func TestUnknownBrokerOrRackIsAnError(t *testing.T) {
+func TestSimulatingTheLossOfANonexistentBrokerOrRackIsAnError(t *testing.T) {
 	for _, racks := range [][]string{{"a", "b", "c"}, {""}} {
 		for _, opts := range []Options{{WithoutBrokers: []int32{0, 7}}, {WithoutRack: "B"}} {
 			if out, err := run(t, newCluster(4, racks...), opts); out != "" || err == nil || !strings.HasPrefix(err.Error(), "--without-") {
@@ -141,7 +141,7 @@ func TestMinISROfOneIsNeverSuggested(t *testing.T) {
 	}
 }
 
-func TestRemedyForLostBrokersAsksForNewBrokersOnlyIfTooFewAreLeft(t *testing.T) {
+func TestAddingBrokersIsSuggestedOnlyIfTooFewRemainForTheReplicationFactor(t *testing.T) {
 	c := newCluster(4, "a")
 	for stopped, needsBrokers := range []bool{false, true} {
 		c.Wipe(int32(stopped))

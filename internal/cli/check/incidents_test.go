@@ -81,14 +81,14 @@ func TestStoppingNodesIsRefusedIfTheQuorumWouldLoseItsMajority(t *testing.T) {
 	}
 }
 
-func TestWithoutBrokersFlagAlsoChecksWhetherADedicatedControllerCanBeStopped(t *testing.T) {
+func TestStoppingTheOnlyDedicatedControllerIsReportedAsUnsafe(t *testing.T) {
 	out, err := run(t, newFourBrokers(minimumOfTwo), without(1000))
 	if !errors.Is(err, ErrFailed) || !strings.Contains(out, "do not stop controller 1000") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
 
-func TestCheckFailsAndSuggestsNoCommandWithoutAnActiveController(t *testing.T) {
+func TestCheckFailsWhenNoControllerIsActive(t *testing.T) {
 	c := newFourBrokers(simulated.Options{Voters: []int32{0, 1, 2}})
 	kill(c, 0, 1)
 	for _, opts := range []Options{{}, without(3), without(1000)} {
@@ -98,14 +98,14 @@ func TestCheckFailsAndSuggestsNoCommandWithoutAnActiveController(t *testing.T) {
 	}
 }
 
-func TestCheckAllowsStoppingABrokerOfAZooKeeperClusterWithoutCheckingTheQuorum(t *testing.T) {
+func TestControllerQuorumIsNotCheckedIfKafkaUsesZooKeeper(t *testing.T) {
 	if r := result(t, newFourBrokers(simulated.Options{Release: simulated.ZooKeeper3}), without(2)); r.Verdict != Passed || r.Quorum.Checked {
 		t.Errorf("%+v", r)
 	}
 }
 
 // Requests go to the brokers in turn, so each scenario is checked several times.
-func TestStaleMetadataNeverMakesCheckAllowAnUnsafeBrokerShutdown(t *testing.T) {
+func TestUnsafeShutdownIsNeverApprovedWhenMetadataIsStale(t *testing.T) {
 	for name, test := range map[string]struct {
 		release simulated.Release
 		damage  func(*simulated.Cluster)
@@ -182,7 +182,7 @@ func TestReassignmentIsOnlyANoticeUnlessItIsStuck(t *testing.T) {
 	}
 }
 
-func TestReportNamesTheThrottleThatKeepsAFollowerBehind(t *testing.T) {
+func TestRemovingAThrottleIsSuggestedWhenItKeepsAFollowerBehind(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.SetLists("orders", "*", "*")
 	if err := c.SetThrottleRates(t.Context(), 3, observed.ThrottleRates{Follower: new(int64(10))}); err != nil {
@@ -232,7 +232,7 @@ func TestSuggestedReplicationFactorFitsMinISRAndTheBrokerCount(t *testing.T) {
 	}
 }
 
-func TestExcludedTopicsAreListedAndDoNotBlockStoppingABroker(t *testing.T) {
+func TestBrokerMayBeStoppedIfItsUnsafeTopicsAreExcludedByFlag(t *testing.T) {
 	c := newFourBrokers(minimumOfTwo)
 	c.Create("scratch-1", [][]int32{{2}}, 0)
 	c.Create("secret", [][]int32{{2}}, 0)

@@ -88,6 +88,8 @@ func (a advisor) addCommand(p *Problem) {
 				"--delete-config", t.Config))
 		}
 		p.Command = p.introduceCommands("To remove it", commands...)
+	// These topics cannot afford to lose a replica: they have only one, or min.insync.replicas equals the replication factor, or
+	// it exceeds the replication factor on a Kafka 3 that may enforce it anyway (UncappedMinISR).
 	case health.SingleReplica, health.NoSpareReplica, health.UncappedMinISR:
 		a.suggestMoreReplicas(p)
 	case health.TooFewRacks:
@@ -109,7 +111,8 @@ func (a advisor) addCommand(p *Problem) {
 // in p.Remedy instead. The rebalance would refuse if no disk has room, or if a reassignment is in flight.
 //
 // Two kinds of reassignment do not block a rebalance. It cancels reassignments that add a replica to one of removedBrokers, and
-// it ignores reassignments of offline partitions. (An Unlisted partition is missing from the metadata, so it may have a leader.)
+// it ignores reassignments of offline partitions. A partition that is missing from the metadata (Unlisted) does not count as
+// offline, because its leader is unknown.
 func (a advisor) suggestMove(p *Problem, leadIn string, removedBrokers []int32, commands ...string) {
 	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {
 		return q.Reassigning() && (q.Unlisted || q.Leader >= 0 && len(brokerids.Both(q.Adding, removedBrokers)) == 0)
@@ -196,6 +199,8 @@ func (a advisor) suggestMoreReplicas(p *Problem) {
 		p.Remedy += " With three or more replicas, you can lower the minimum instead."
 	}
 	switch {
+	// "Without a KafkaTopic" introduces the commands for topics that no KafkaTopic manages. For other topics, the user edits the
+	// KafkaTopic instead.
 	case len(raiseFactorCommands) > 0:
 		a.suggestMove(p, "Without a KafkaTopic", nil, append(raiseFactorCommands, lowerMinISRCommands...)...)
 	case len(lowerMinISRCommands) > 0:

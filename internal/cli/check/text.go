@@ -52,6 +52,8 @@ func (r *Result) formatText(opts Options) string {
 	switch {
 	case !r.Quorum.Checked:
 		p.Paragraph("", "Kafka did not show the controller quorum, so it was not checked.")
+	// The check could not include the controllers in that rack, so the user must run it again with their IDs in
+	// --without-brokers, which also accepts controllers.
 	case opts.WithoutRack != "" && len(r.Quorum.dedicatedControllers) > 0:
 		p.Paragraph("", "Kafka does not report the racks of "+words.Named("controller", r.Quorum.dedicatedControllers, maxRows)+
 			". Name those in this rack with --without-brokers.")

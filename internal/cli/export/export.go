@@ -25,9 +25,12 @@ import (
 
 // Admin is the part of the Kafka client that an export needs. All of its methods are read-only.
 type Admin interface {
+	// Partitions returns the partitions together with their reassignments in flight.
 	Partitions(ctx context.Context) ([]observed.Partition, error)
+	// ListedPartitions returns the partitions from the metadata alone, without reassignments.
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
+	// HiddenPattern returns a pattern of topic names that ACLs may hide from this user, or "" if no topic can be hidden.
 	HiddenPattern(ctx context.Context) (string, error)
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	BrokerConfig(ctx context.Context, broker int32) (observed.Config, error)
@@ -144,7 +147,6 @@ func (e *exporter) listTopics(ctx context.Context) (map[string][]observed.Partit
 	if len(skippedInternal) > 0 {
 		e.notef("note: skipped the %s; to export one, name it with --topics", words.Named("internal topic", skippedInternal, words.Few))
 	}
-	// HiddenPattern returns a pattern of topic names that ACLs may hide from this user, or "" if no topic can be hidden.
 	if pattern, err := e.admin.HiddenPattern(ctx); err != nil || pattern != "" {
 		e.notef("note: there may be more topics, because Kafka lists only those that this user may describe")
 	}

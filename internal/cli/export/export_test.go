@@ -38,7 +38,7 @@ func (listing) TopicConfigs(context.Context, []string, ...string) (map[string]ob
 	}, nil
 }
 
-func TestReplicationFactorIsExportedOnlyIfApplyingItMovesNoReplica(t *testing.T) {
+func TestExportOmitsTheReplicationFactorIfItIsUncertainOrDiffersBetweenPartitions(t *testing.T) {
 	t.Parallel()
 	two, three := []int32{0, 1}, []int32{0, 1, 2}
 	for name, tc := range map[string]struct {
@@ -58,7 +58,7 @@ func TestReplicationFactorIsExportedOnlyIfApplyingItMovesNoReplica(t *testing.T)
 	}
 }
 
-func TestATopicWhoseConfigsAreUnknownIsLeftOut(t *testing.T) {
+func TestExportSkipsATopicIfItsConfigsCannotBeRead(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
 	err := Run(t.Context(), listing{partitions: []observed.Partition{{Topic: "a"}, {Topic: "secret"}}}, Options{}, &out, io.Discard)

@@ -57,6 +57,7 @@ func (e *exporter) refusedConfigs(m *manifest) (names []string) {
 		Topic: t, Cluster: effective.Cluster{Defaults: effective.UnknownDefaults, Operator: effective.Sluice},
 		Usage: func(*policy.Policy, string, string) policy.Usage { return policy.Usage{} },
 	}) {
+		// Keep only violations of a limit on a topic config, as opposed to a rule for the topic name, for example.
 		if v.Aspect == policy.Config && !v.Policy.Warn {
 			names = append(names, v.Key)
 		}

@@ -39,9 +39,9 @@ func newExplainedError(cause error, format string, args ...any) error {
 	return explainedError{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
 }
 
-// notKnownError returns an error with the given message that matches validate.ErrNotKnown. That error means that some data is
-// not available from the cluster, and that validation should continue without it.
-func notKnownError(cause error, format string, args ...any) error {
+// dataUnavailableError returns an error with the given message that matches validate.ErrNotKnown. That error means that some data
+// is not available from the cluster, and that validation should continue without it.
+func dataUnavailableError(cause error, format string, args ...any) error {
 	return newExplainedError(errors.Join(validate.ErrNotKnown, cause), format, args...)
 }
 
@@ -103,10 +103,11 @@ func (c *Cluster) explainFailure(requestedData string, err error) error {
 		return nil
 	case errors.Is(err, context.Canceled):
 		return validate.ErrInterrupted
+	// The CRD of the requested kind is not installed.
 	case meta.IsNoMatchError(err):
-		return notKnownError(err, "the cluster does not have this kind")
+		return dataUnavailableError(err, "the cluster does not have this kind")
 	case hasStatus && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
-		return notKnownError(err, "%s", serverMessage(status))
+		return dataUnavailableError(err, "%s", serverMessage(status))
 	case apierrors.IsUnauthorized(err):
 		return newExplainedError(err, "the API server %s does not accept the credentials of context %q: renew them", c.server, c.context)
 	case hasStatus:

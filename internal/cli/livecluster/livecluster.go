@@ -39,10 +39,11 @@ type Cluster struct {
 	discovery *discovery.DiscoveryClient
 	// context and server are the kubeconfig context and the API server's address, for error messages.
 	context, server string
-	// schemas caches the OpenAPI document, which is read on first use.
+	// schemas caches the API server's OpenAPI document, which is read on first use.
 	schemas    *served.Document
 	schemasErr error
-	clock      *serverClock
+	// clock tells the API server's time.
+	clock *serverClock
 }
 
 var _ validate.Cluster = (*Cluster)(nil)
@@ -72,6 +73,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	// Disable client-side rate limiting, because the API server already shares its capacity fairly among clients.
 	config.QPS = -1
 	config.Timeout = requestTimeout
+	// The clock learns the API server's time from the Date header of each response, so it has to see the HTTP traffic.
 	clock := &serverClock{}
 	config.Wrap(clock.wrapTransport)
 	scheme := runtime.NewScheme()
@@ -124,7 +126,7 @@ func newList(kind string) client.ObjectList {
 // Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	if validation.NewObject(kind) == nil {
-		return nil, notKnownError(nil, "kind %s is not one of Sluice's", kind)
+		return nil, dataUnavailableError(nil, "kind %s is not one of Sluice's", kind)
 	}
 	if err := checkNames(namespace); err != nil {
 		return nil, err
@@ -226,6 +228,7 @@ func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (boo
 
 // HasCertManager implements validate.Cluster.
 func (c *Cluster) HasCertManager() (bool, error) {
+	// cert-manager is installed if the API server serves its kinds.
 	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
 	return installed, c.explainFailure("the kinds of cert-manager", err)
 }
@@ -236,10 +239,10 @@ func (c *Cluster) HasCertManager() (bool, error) {
 func checkNames(names ...string) error {
 	for _, name := range names {
 		if name == "" {
-			return notKnownError(nil, "the name is empty")
+			return dataUnavailableError(nil, "the name is empty")
 		}
 		if why := content.IsPathSegmentName(name); len(why) > 0 {
-			return notKnownError(nil, "the name %q %s", name, why[0])
+			return dataUnavailableError(nil, "the name %q %s", name, why[0])
 		}
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 )
 
 // The Cluster has no client, so any request would panic.
-func TestInvalidObjectNameReturnsErrNotKnownWithoutARequest(t *testing.T) {
+func TestNoRequestIsSentIfTheObjectNameIsInvalid(t *testing.T) {
 	t.Parallel()
 	for name, at := range map[string][2]string{
 		"no name":                  {"kafka", ""},

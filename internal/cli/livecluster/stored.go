@@ -20,7 +20,8 @@ import (
 // value of the wrong type.
 func (c *Cluster) Each(ctx context.Context, kind, namespace string, visit func(raw []byte)) error {
 	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)
-	// KindFacts stands for the labeled ConfigMaps in which the operator publishes the observed state of each Kafka cluster.
+	// KindFacts is "ConfigMap". List only the ConfigMaps in which the operator publishes the observed state of each Kafka cluster
+	// (its "facts"). They have the label LabelFacts.
 	if kind == validate.KindFacts {
 		version, labels = corev1.SchemeGroupVersion, client.MatchingLabels{apiv1.LabelFacts: "true"}
 	}

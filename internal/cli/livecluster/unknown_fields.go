@@ -29,10 +29,12 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 }
 
 // Schema implements validate.Cluster. It returns the schema of a kind from the API server's OpenAPI document, which is
-// downloaded only once. Every error matches validate.ErrNotKnown, so that validation continues without the schema.
+// downloaded only once. Every error matches validate.ErrNotKnown (data that is not available from the cluster), so that
+// validation continues without the schema.
 func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
 	if c.schemas == nil && c.schemasErr == nil {
-		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), "")
+		const noPreviousLocation = "" // there is no earlier download to compare with
+		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), noPreviousLocation)
 	}
 	var schema fields.Schema
 	err := c.schemasErr
@@ -40,7 +42,7 @@ func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error
 		err = c.schemas.Decode(kind, &schema)
 	}
 	if err != nil {
-		return fields.Schema{}, notKnownError(err, "%v", c.explainFailure("its OpenAPI document", err))
+		return fields.Schema{}, dataUnavailableError(err, "%v", c.explainFailure("its OpenAPI document", err))
 	}
 	return schema, nil
 }

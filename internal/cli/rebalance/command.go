@@ -50,6 +50,7 @@ func (c *Command) Run(ctx context.Context) error {
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}
 	}
+	// moves.Command tells the tracker that the CLI is moving the replicas, and not one of the operator's controllers.
 	c.tracker = moves.NewRun(moves.Command, c.Clock)
 	file, savedPlan, err := c.loadPlanFiles(ctx)
 	if err != nil {
@@ -123,19 +124,20 @@ func (c *Command) planAndExecute(ctx context.Context, file planFile) error {
 		c.Console.Stream.setSuccessOutcome(outcomePlanned)
 		return errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p), checkPlanIsComplete(p))
 	}
+	// p.Replaces lists the reassignments in flight that add replicas to a broker that is being removed. They are canceled before
+	// the plan runs.
 	if len(p.Steps)+len(p.Replaces) > 0 || changesDemotionConfig(s, p.Operation) {
 		_ = errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p)) // only warn, and move what can be moved
 		if err := c.confirm(ctx, s, p); err != nil {
 			return err
 		}
 	}
-	// p.Replaces lists reassignments in flight that add replicas to a broker that is being removed. Cancel them first.
 	if len(p.Replaces) > 0 {
 		if err := c.cancelReplacedReassignments(ctx, s, p); err != nil {
 			return err
 		}
 	}
-	return c.executeUntilGoalIsMet(ctx, file, p, true)
+	return c.executeUntilGoalIsMet(ctx, file, p, true /* isNewPlan */)
 }
 
 // executeUntilGoalIsMet executes a plan, and then checks with Kafka whether the goal is met. Kafka may meanwhile have created new
@@ -158,7 +160,7 @@ func (c *Command) executeUntilGoalIsMet(ctx context.Context, file planFile, p *p
 			return err
 		}
 		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", words.Count(len(next.Steps), "partition"))
-		_ = c.Console.Stream.writePlan(next, false) // a closed output pipe must not stop the rebalance
+		_ = c.Console.Stream.writePlan(next, false /* resumed */) // a closed output pipe must not stop the rebalance
 		p, isNewPlan = next, true
 	}
 }
@@ -173,7 +175,8 @@ func (c *Command) saveAndExecute(ctx context.Context, file planFile, p *proposal
 	if resumable {
 		c.Console.Stream.setPlanFile(file.path)
 	}
-	return errors.Join(err, file.release(!resumable))
+	deleteFile := !resumable
+	return errors.Join(err, file.unlock(deleteFile))
 }
 
 // checkPlanIsComplete returns ErrIncomplete if the planner could not plan everything that was asked for: the plan leaves

@@ -107,7 +107,7 @@ func TestInterruptedRebalanceResumesWhenTheSameCommandIsRunAgain(t *testing.T) {
 	}
 }
 
-func TestStopFlagCleansUpAfterARebalanceThatWasAbortedByASecondCtrlC(t *testing.T) {
+func TestStopFlagCleansUpAfterTheUserPressedCtrlCTwice(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Write("orders", 0, 1000)
 	w.waits, w.more = 3, 1

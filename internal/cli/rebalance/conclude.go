@@ -38,7 +38,7 @@ func (c *Command) finishOrReplan(ctx context.Context, p *proposal.Proposal) (*pr
 	case result.State == moves.Incomplete && verdict.Answer == goal.NotMet && c.mayPlanAgain(p):
 		verdict.Why += "; new replicas keep being created there: cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again"
 	case result.State == moves.Replanning && c.mayPlanAgain(p):
-		s, err := c.observeIdleCluster(ctx)
+		s, err := c.observeUnlessOthersMoveReplicas(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -79,6 +79,8 @@ func (c *Command) verifyGoal(ctx context.Context, p *proposal.Proposal) moves.Re
 	planGoal := c.goalToVerify(p)
 	check := func(ctx context.Context, _ goal.Goal) goal.Verdict { return goal.Check(ctx, c.Kafka, planGoal) }
 	for {
+		// The first Ctrl-C cancels ctx, which ends only the pause. A running check ends at the second Ctrl-C, which cancels
+		// c.Abandon.
 		result := c.tracker.Verify(c.Abandon, check, planGoal)
 		if result.State != moves.Verifying || !c.pause(ctx, result.Again) {
 			return result
@@ -127,6 +129,7 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 		if checkPlanIsComplete(p) != nil {
 			c.warn([]string{"the cluster is not as even as you asked for; the plan above says why"})
 		}
+		// The rebalance is complete, because Kafka reports the target assignment of every step.
 		if len(c.goalToVerify(p).Steps) > 0 {
 			c.sayResult("Kafka shows every step of the plan.")
 		}

@@ -36,7 +36,7 @@ func TestBrokerRemovalIsIncompleteIfTheBrokerHoldsATopicThatACLsHide(t *testing.
 	}
 }
 
-func TestStoppedBrokerIsReportedAsEmptyOnlyIfACLsHideNoTopic(t *testing.T) {
+func TestStoppedBrokerIsReportedAsEmptyOnlyIfAllTopicsAreVisible(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Kill(3)
 	w.kafka.Step(time.Minute)

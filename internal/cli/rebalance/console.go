@@ -40,24 +40,24 @@ func (c Console) say(format string, args ...any) {
 	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
 }
 
-// confirm asks the user to confirm plan p, which was made from the cluster snapshot named before. The user may take hours to
+// confirm asks the user to confirm plan p, which was made from the snapshot plannedFrom. The user may take hours to
 // answer, so confirm then reads the cluster again, and returns errPlanOutOfDate if someone else has moved replicas meanwhile.
 //
 // With --yes it asks nothing, but still checks that no other tool is moving replicas. Refusing here is cheaper than later: once
 // two rebalances have both started, each may notice the other and stop.
-func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
+func (c *Command) confirm(ctx context.Context, plannedFrom *proposal.Snapshot, p *proposal.Proposal) error {
 	// Remember the current throttles of all brokers, including newly added ones, so that they are all restored afterward.
-	if p.Throttles = before.Throttles; c.Options.Yes {
+	if p.Throttles = plannedFrom.Throttles; c.Options.Yes {
 		return c.refuseOtherMoves(ctx, nil)
 	}
 	if err := c.askForConfirmation(ctx, p); err != nil {
 		return err
 	}
-	after, err := c.observeIdleCluster(ctx)
+	after, err := c.observeUnlessOthersMoveReplicas(ctx)
 	if err != nil {
 		return err
 	}
-	if !c.onlyChangesLeaders() && hasAssignmentChanged(before, after) {
+	if !c.onlyChangesLeaders() && hasAssignmentChanged(plannedFrom, after) {
 		verb := "made"
 		if c.userPlan != nil {
 			verb = "checked"
@@ -86,6 +86,7 @@ func (c *Command) askForConfirmation(ctx context.Context, p *proposal.Proposal) 
 		question = "Change the leadership"
 	case len(p.Replaces) > 0:
 		question = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
+	// Factors holds the new replication factor of each topic.
 	case len(p.Operation.Factors) > 0:
 		question = "Change the replication factor"
 	}
@@ -236,6 +237,8 @@ func (r *execution) reportEnd(result moves.Result) error {
 		// that the user may need to repair the outage.
 		r.say("Stopped: %s", summary)
 		return errOnlyOfflineLeft
+	// Moved only means that the executor has stopped working on the plan. A finished plan was handled above, so here the plan
+	// became outdated before its end.
 	case result.State == moves.Moved && r.userPlan != nil: // the plan from --execute became outdated, and is not replaced
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, summary)
 		return ErrIncomplete

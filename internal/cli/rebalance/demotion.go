@@ -14,17 +14,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// A demoted broker keeps its replicas, but must not lead partitions. --demote-brokers records the demotion in a cluster-wide
-// Kafka config, the demotion config, so that later plans give the broker no leaders either. --promote-brokers removes that
-// config.
+// A demoted broker keeps its replicas, but must not lead partitions. --demote-brokers records the demotion in the cluster-wide
+// broker config sluice.demoted.ID, the demotion config, so that later plans give the broker no leaders either. --promote-brokers
+// removes that config.
 
 // demotionChange returns the brokers that an operation demotes (demoted is true) or promotes (demoted is false). It returns no
 // brokers for other operations.
 func demotionChange(op placement.Operation) (brokers []int32, demoted bool) {
+	// --leaders-only passes this check too, but it names no brokers.
 	if !op.Mode.OnlyReorders() {
 		return nil, false
 	}
-	return brokerids.Union(op.Brokers), op.Mode == placement.DemoteBrokers
+	return brokerids.Union(op.Brokers), op.Mode == placement.DemoteBrokers // Union sorts, and removes duplicates
 }
 
 // changesDemotionConfig reports whether an operation would set or remove a demotion config. Such an operation needs the user's

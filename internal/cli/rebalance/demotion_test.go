@@ -63,7 +63,7 @@ func TestLaterRebalancesGiveADemotedBrokerNoLeaders(t *testing.T) {
 	}
 }
 
-func TestDemotionNeedsConfirmationEvenIfNoLeaderChanges(t *testing.T) {
+func TestDemotionNeedsConfirmationEvenIfTheBrokerLeadsNothing(t *testing.T) {
 	w := newWorld(t)
 	opts := inMode(placement.DemoteBrokers, 3)
 	opts.Yes, w.canAnswer, w.answers = false, true, "n\n"
@@ -72,7 +72,7 @@ func TestDemotionNeedsConfirmationEvenIfNoLeaderChanges(t *testing.T) {
 	}
 }
 
-func TestDemotionReportsThePartitionsThatTheBrokerMayStillLead(t *testing.T) {
+func TestDemotionIsIncompleteIfTheBrokerMightStillLeadPartitions(t *testing.T) {
 	for want, prepare := range map[string]func(*world){
 		"replicas only on demoted brokers": func(w *world) { w.kafka.Create("single", [][]int32{{1}}, gb) },
 		"no other replica in sync":         func(w *world) { w.kafka.Kill(2); w.kafka.Step(time.Minute) },
@@ -106,7 +106,7 @@ func TestBrokerThatIsDownCanBeDemotedButNotPromoted(t *testing.T) {
 	w.leads(1, 0)
 }
 
-func TestLeaderOnlyRebalancesElectThePreferredLeaderAfterABrokerRestart(t *testing.T) {
+func TestBalancingLeadershipElectsThePreferredLeaderAfterABrokerRestart(t *testing.T) {
 	for _, opts := range []rebalance.Options{inMode(placement.Leaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
 		w := newWorld(t)
 		w.kafka.Kill(1)

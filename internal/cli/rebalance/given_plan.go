@@ -26,6 +26,7 @@ func readUserPlan(opts Options, console Console) (*proposal.Given, error) {
 	if err != nil {
 		return nil, words.FileError("--execute=", opts.Execute, err)
 	}
+	// For example: "Using the plan of 2026-05-04T03:02:01Z in plan.json."
 	console.say("Using %s in %s.", userPlan.Origin(), opts.Execute)
 	return userPlan, nil
 }

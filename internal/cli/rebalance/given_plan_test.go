@@ -223,7 +223,7 @@ func TestSavedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 	w.writesNothing(func() { w.ends(given, rebalance.ErrIncomplete, "new-0") })
 }
 
-func TestFreeingDiskSpaceIsIncompleteIfADiskFillsUpAfterPlanning(t *testing.T) {
+func TestRelieveFlagYieldsAnIncompleteResultIfADiskFillsUpAfterPlanning(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)
@@ -298,7 +298,7 @@ func (w *world) stopWhen(opts rebalance.Options, now func() bool) {
 	w.duringEveryWait = nil
 }
 
-func TestAssignmentFileChangesReplicationFactorsReplicaOrderAndLogDirectories(t *testing.T) {
+func TestExecutingAnAssignmentFileProducesExactlyThatAssignment(t *testing.T) {
 	w := newWorld(t)
 	w.addTwoDisks()
 	before, want := w.layout(), w.layout()
@@ -316,7 +316,7 @@ func TestAssignmentFileChangesReplicationFactorsReplicaOrderAndLogDirectories(t 
 	w.throttled()
 }
 
-func TestAnAssignmentThatDoesNotFitTheClusterIsRefused(t *testing.T) {
+func TestAssignmentFileIsRefusedIfAnEntryIsInvalidOrUnsafe(t *testing.T) {
 	for want, bad := range map[string]string{
 		"entry 2 (order-1): there is no such topic":                             entry("order", 1, "0,1"),
 		`entry 2 (\x1b[2J-1): there is no such topic`:                           `{"topic":"\u001b[2J","partition":1,"replicas":[0]}`,
@@ -362,7 +362,7 @@ func TestReassignmentFileIsCheckedForDiskSpaceAndRackSpread(t *testing.T) {
 	}
 }
 
-func TestOtherFlagsCannotOverwriteTheFileGivenToExecute(t *testing.T) {
+func TestReviewedPlanIsNeverOverwrittenByASnapshotOrASavedPlan(t *testing.T) {
 	w := newWorld(t)
 	given := w.review(removal(1), rebalance.FormatJSON)
 	w.writesNothing(func() {

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestBrokerRemovalMovesAllReplicasOffAStoppedBrokerOnKafka3(t *testing.T) {
+func TestStoppedBrokerCanBeDrainedAlthoughKafka3DoesNotListIt(t *testing.T) {
 	for name, release := range simulated.Kafka3 {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -39,7 +39,7 @@ func (c *Command) warnAboutLeftoverThrottles(s *proposal.Snapshot) {
 // removeLeftoverThrottles implements --stop if there is no saved plan to stop. It removes the leftover throttles, and succeeds
 // once Kafka no longer reports them.
 func (c *Command) removeLeftoverThrottles(ctx context.Context, file planFile) error {
-	s, err := c.observeIdleCluster(ctx)
+	s, err := c.observeUnlessOthersMoveReplicas(ctx)
 	if err != nil {
 		return err
 	}

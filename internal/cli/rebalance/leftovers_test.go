@@ -39,7 +39,7 @@ func (w *world) die(opts rebalance.Options) {
 	}
 }
 
-func TestLeftoverThrottlesAreReportedAndRemovedWithoutAPlanFile(t *testing.T) {
+func TestStopFlagRemovesLeftoverThrottlesEvenIfThePlanFileIsLost(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.die(removal(2))
@@ -78,7 +78,7 @@ func TestLeftoverThrottleForLogDirectoryMovesIsRemoved(t *testing.T) {
 	w.throttled(standing...)
 }
 
-func TestPermanentReplicationThrottlesAreKeptAndNotBlamedOnACrashedRebalance(t *testing.T) {
+func TestThrottlesAreKeptIfAnAdministratorSetThem(t *testing.T) {
 	w := newWorld(t)
 	standing := w.setStanding()
 	w.fails(stop, "nothing to stop")

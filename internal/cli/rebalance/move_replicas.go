@@ -27,12 +27,15 @@ func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Pro
 	}
 	defer r.view.finish()
 	if isNewPlan && !c.onlyChangesLeaders() {
+		// A running rebalance starts a reassignment at least once per maxGapBetweenMoves, so a competing rebalance shows itself
+		// within that time.
 		r.conflictWindowEnd = c.Clock.Now().Add(maxGapBetweenMoves)
 		r.expectedOtherMoves = c.countCopiesToRemovedBrokers(c.latestSnapshot)
 	}
+	isTerminal := c.Console.Columns != nil
 	if r.settings.Stop {
 		stop = nil
-	} else if c.Console.Columns != nil && !c.onlyChangesLeaders() {
+	} else if isTerminal && !c.onlyChangesLeaders() {
 		c.say("Moving replicas. Ctrl-C stops cleanly, and the same command continues from there.")
 	}
 	for {
@@ -42,7 +45,7 @@ func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Pro
 		}
 		select {
 		case <-c.Clock.After(wait):
-		case <-c.Abandon.Done():
+		case <-c.Abandon.Done(): // the second Ctrl-C: exit without cleanup
 		case <-stop:
 			stop = nil
 			r.settings.Stop = true
@@ -82,11 +85,12 @@ type execution struct {
 // iterate runs one iteration of the executor, and shows the progress. It returns how long to wait before the next iteration or,
 // if the execution has ended, its result.
 func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
+	// The tracker runs the engine once, and translates its progress into the state of the rebalance, such as Moving or Blocked.
 	result := r.tracker.Move(r.Abandon, r.engine, r.settings)
 	switch {
 	case r.Abandon.Err() != nil:
 		return 0, true, r.reportExitWithoutCleanup()
-	case result.State == moves.Abandoned:
+	case result.State == moves.Abandoned: // an error has made the tracker give up on stopping cleanly
 		r.view.say("%v", result.Err)
 		return 0, true, r.reportExitWithoutCleanup()
 	case result.State == moves.Blocked:

@@ -76,12 +76,12 @@ const (
 var Formats = []string{FormatTable, FormatJSON, FormatJSONL, FormatKafka}
 
 // printPlan prints a plan in the chosen format. With FormatJSONL and FormatKafka, the standard output is meant for a program, so
-// show also prints the table for the user on the standard error.
+// printPlan also prints the table for the user on the standard error.
 func printPlan(p *proposal.Proposal, opts Options, console Console) error {
 	switch opts.Output {
 	case FormatJSONL:
 		_ = p.Write(console.Err, expectedCopyRate(opts)) // write errors on the standard error are ignored
-		return console.Stream.writePlan(p, false)
+		return console.Stream.writePlan(p, false /* resumed */)
 	case FormatKafka:
 		_ = p.Write(console.Err, expectedCopyRate(opts))
 		return printKafkaFormat(p, console)

@@ -21,13 +21,13 @@ import (
 // finished reassignments at least every ten seconds, and only then starts the next ones.
 const maxGapBetweenMoves = 12 * time.Second
 
-// observeIdleCluster takes a snapshot of the cluster, and returns an error if another tool is moving replicas. Dry runs and
-// commands that only change leaders skip that check.
+// observeUnlessOthersMoveReplicas takes a snapshot of the cluster, and returns an error if another tool is moving replicas. Dry
+// runs and commands that only change leaders skip that check.
 //
 // A cluster can look idle while another rebalance is between two reassignments. The signs are throttles without a reassignment,
 // or a reassignment that has ended since the snapshot. The other rebalance may also have finished or been killed, so to find out,
-// observeIdleCluster waits for maxGapBetweenMoves and looks again.
-func (c *Command) observeIdleCluster(ctx context.Context) (*proposal.Snapshot, error) {
+// observeUnlessOthersMoveReplicas waits for maxGapBetweenMoves and looks again.
+func (c *Command) observeUnlessOthersMoveReplicas(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := c.observe(ctx)
 	if err != nil || c.Options.DryRun || c.onlyChangesLeaders() {
 		return s, err
@@ -84,6 +84,8 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ownSteps []proposal.Step
 	var others []*observed.Partition
 	for i := range partitions {
 		p := &partitions[i]
+		// Skip offline partitions. A partition that is missing from the metadata (Unlisted), for example because ACLs hide its
+		// topic, is not skipped, because its leader is unknown.
 		if !p.Reassigning() || p.Leader < 0 && !p.Unlisted {
 			continue
 		}

@@ -46,7 +46,7 @@ func TestRebalanceIsRefusedIfAnotherToolStartsAReassignmentAfterPlanning(t *test
 	}
 }
 
-func TestRebalancePlansAgainIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T) {
+func TestPlanIsRemadeIfAnotherToolMovesReplicasDuringConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.answers, w.canAnswer = "y\n", true
 	w.duringQuestion = func() {
@@ -82,7 +82,7 @@ func TestBrokerRemovalFailsInsteadOfReplanningIfAnotherToolHasStartedAReassignme
 	w.hasPlan(false)
 }
 
-func TestResumingIsRefusedWhileAnotherToolsReassignmentIsInFlight(t *testing.T) {
+func TestResumingIsRefusedWhileAnotherToolIsMovingReplicas(t *testing.T) {
 	w := withOtherTopic(t)
 	opts := removal(2)
 	opts.Throttle = gb / 100

@@ -97,8 +97,8 @@ func (f *planFile) explainWriteError(err error) error {
 	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), writableFolderAdvice)
 }
 
-// release unlocks the plan file. If deleteFile is true, because the rebalance is over, it also deletes the file.
-func (f *planFile) release(deleteFile bool) error {
+// unlock unlocks the plan file. If deleteFile is true, because the rebalance is over, it also deletes the file.
+func (f *planFile) unlock(deleteFile bool) error {
 	if f.lockedFile == nil {
 		return nil
 	}
@@ -113,6 +113,8 @@ func (f *planFile) release(deleteFile bool) error {
 // continue that plan.
 func (c *Command) matchesSavedPlan(saved *proposal.Proposal) bool {
 	if c.userPlan != nil {
+		// The file from --execute must have the same mode as the saved plan, and contain the target assignment of each saved
+		// step.
 		return c.userPlan.Covers(saved)
 	}
 	// The --traffic flag must match too, because a plan that balances only sizes does not balance traffic. Drains are exempt: if
@@ -143,7 +145,7 @@ func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Pro
 		return fmt.Errorf("%w; --stop ends the interrupted rebalance", err)
 	}
 	c.say("%s the rebalance that was planned at %s: %s.", verb, saved.MadeAt.Format(time.RFC3339), proposal.Title(saved.Operation))
-	_ = c.Console.Stream.writePlan(saved, true) // a closed output pipe must not stop the rebalance
+	_ = c.Console.Stream.writePlan(saved, true /* resumed */) // a closed output pipe must not stop the rebalance
 	c.rollback.startTime = saved.MadeAt
-	return c.executeUntilGoalIsMet(ctx, file, saved, false)
+	return c.executeUntilGoalIsMet(ctx, file, saved, false /* isNewPlan */)
 }

@@ -41,7 +41,7 @@ func (w *world) givenByRelease(file string) rebalance.Options {
 	return w.given(string(stored.Third.File(w, file)))
 }
 
-func TestTrafficPlanFromAnOlderSluiceVersionRunsWithoutMeasuringAgain(t *testing.T) {
+func TestThroughputIsNotMeasuredAgainWhenExecutingAPlanFromAnOlderRelease(t *testing.T) {
 	w := releasedWorld(t)
 	opts := w.givenByRelease("traffic-plan.json")
 	if w.ends(opts, nil); w.said(measuring) {

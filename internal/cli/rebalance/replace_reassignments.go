@@ -47,10 +47,15 @@ func (c *Command) countCopiesToRemovedBrokers(s *proposal.Snapshot) (n int) {
 // The work is done by an executor, the component that normally runs a plan. It adopts the reassignments as if it had started
 // them, and is told to stop at once. This reuses the executor's safety checks, so no replica that is still needed is deleted.
 func (c *Command) cancelReplacedReassignments(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
+	// Turn runs one iteration of the executor, and tracker.Move calls it once. With Stop set, an iteration cancels reassignments
+	// instead of starting them.
 	engine := moves.Engine{Turn: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
 	tracker := moves.NewRun(moves.Command, c.Clock)
 	c.say("Canceling %s.", words.Count(len(p.Replaces), "reassignment"))
 	for {
+		// Brokers that are down and being removed will not return (Lost), so a cancellation does not wait for their replicas to
+		// be in sync. Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels the
+		// context c.Abandon, ends it.
 		result := tracker.Move(c.Abandon, engine, executor.Settings{Stop: true, Lost: before.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)
@@ -59,7 +64,6 @@ func (c *Command) cancelReplacedReassignments(ctx context.Context, before *propo
 			c.warn(result.Progress.Warnings)
 			break
 		}
-		// Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels c.Abandon, ends it.
 		if !c.pause(c.Abandon, max(result.Again, minRetryDelay)) {
 			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles may be set. Run the same command again.")
 			return errStopped
@@ -77,6 +81,9 @@ func (c *Command) cancelReplacedReassignments(ctx context.Context, before *propo
 	return nil
 }
 
+// cancellationTimeout is how long Kafka may keep reporting a canceled reassignment before the command gives up.
+const cancellationTimeout = maxGapBetweenMoves
+
 // awaitCancellations waits until Kafka no longer reports any of the canceled reassignments, and returns the snapshot that shows
 // this. The wait is needed because the broker that answers may have stale metadata.
 func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.Step) (*proposal.Snapshot, error) {
@@ -92,7 +99,7 @@ func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.St
 		if i < 0 {
 			return snapshot, nil
 		}
-		if c.Clock.Since(began) >= maxGapBetweenMoves {
+		if c.Clock.Since(began) >= cancellationTimeout {
 			c.sayResult("Not complete: %s-%d is still being reassigned. If another tool keeps starting that reassignment, stop the tool. Then run the same command again.", canceled[i].Topic, canceled[i].Partition)
 			return nil, ErrIncomplete
 		}

@@ -90,7 +90,7 @@ func TestBrokerRemovalCancelsInFlightReassignmentsToTheRemovedBrokers(t *testing
 	}
 }
 
-func TestBrokerRemovalCancelsAReassignmentEvenIfItsAddedReplicaIsTheLeader(t *testing.T) {
+func TestReassignmentToARemovedBrokerIsCanceledEvenIfANewReplicaAlreadyLeads(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{0, 1}, []int32{3, 2}, "0:2")
 	if refused, err := w.kafka.ElectLeaders(t.Context(), []observed.TopicPartition{{Topic: "big"}}); err != nil || refused[observed.TopicPartition{Topic: "big"}] != nil {
@@ -102,7 +102,7 @@ func TestBrokerRemovalCancelsAReassignmentEvenIfItsAddedReplicaIsTheLeader(t *te
 	w.undamaged()
 }
 
-func TestLowThrottleOnAllReplicasIsRestoredAfterABrokerRemoval(t *testing.T) {
+func TestBrokerRemovalRestoresAPreexistingWildcardThrottle(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1, 0}, []int32{3, 0}, "*")
 	w.lose(3)
@@ -177,7 +177,7 @@ func TestReassignmentToALostBrokerIsCanceledOnlyIfThePartitionStaysWritable(t *t
 	w.undamaged()
 }
 
-func TestReassignmentIsNeverCanceledIfOnlyAnAddedReplicaIsInSync(t *testing.T) {
+func TestReassignmentIsNotCanceledWhenNoOriginalReplicaIsInSync(t *testing.T) {
 	w := newWorld(t)
 	w.crawl([]int32{1}, []int32{2, 3}, "0:3")
 	w.kafka.Configure("big", simulated.TopicConfig{UncleanElection: true})
@@ -187,7 +187,7 @@ func TestReassignmentIsNeverCanceledIfOnlyAnAddedReplicaIsInSync(t *testing.T) {
 	w.undamaged()
 }
 
-func TestBrokerRemovalGivesUpIfAnotherToolKeepsRestartingACanceledReassignment(t *testing.T) {
+func TestBrokerRemovalGivesUpIfAnotherToolKeepsAssigningReplicasToTheBroker(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("big", [][]int32{{0, 1}}, 300*gb)
 	w.reassign("big", 0, 3)

@@ -27,7 +27,7 @@ func planReplicationFactorChange(s *proposal.Snapshot, op placement.Operation, f
 			anyFactorChanges = anyFactorChanges || len(p.Replicas)-len(p.Removing) != int(factor)
 		}
 	}
-	// Too few brokers are no error if all partitions already have the requested replication factor.
+	// The number of brokers matters only if some partition's replication factor has to change.
 	if err := checkEnoughBrokers(s, op.Scope, factor); anyFactorChanges && err != nil {
 		return nil, err
 	}
@@ -37,6 +37,8 @@ func planReplicationFactorChange(s *proposal.Snapshot, op placement.Operation, f
 func checkEnoughBrokers(s *proposal.Snapshot, scope placement.Scope, factor int16) error {
 	var unusable []int32
 	for i := range s.Brokers {
+		// b.Excluded was set by whoever took the snapshot. The scope excludes brokers through this command's --exclude-brokers
+		// and --to-brokers.
 		if b := &s.Brokers[i]; b.Fenced || b.Cordoned || b.Excluded || scope.ExcludesBroker(b.ID) {
 			unusable = append(unusable, b.ID)
 		}
@@ -97,6 +99,7 @@ func (c *Command) checkReplicationFactors(ctx context.Context, s *proposal.Snaps
 		// Kafka caps min.insync.replicas at the number of replicas (Partition.effectiveMinIsr), and counts replicas that are
 		// still being added. For example, a partition with one replica and min.insync.replicas=2 accepts writes with acks=all. As
 		// soon as a second replica is added, the minimum becomes 2, and those writes fail until the new replica is in sync.
+		// Sluice would also refuse the rollback file, because it lowers the replication factor below min.insync.replicas again.
 		c.warn([]string{fmt.Sprintf("min.insync.replicas is above the current replication factor of %s, so writes with acks=all fail on each partition until its new replicas are in sync, "+
 			"and a rollback is refused. To avoid both, lower that topic config first",
 			words.Named("topic", slices.Compact(topicsBelowMinISR), words.Few))})

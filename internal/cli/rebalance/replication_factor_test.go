@@ -164,7 +164,7 @@ func TestUnsafeOrImpossibleReplicationFactorIsRefused(t *testing.T) {
 	}
 }
 
-func TestRaisingAReplicationFactorThatIsBelowMinISRWarnsOfFailingWrites(t *testing.T) {
+func TestRebalanceWarnsThatWritesFailUntilNewReplicasSatisfyMinISR(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{0}}, gb)
 	w.kafka.Configure("single", simulated.TopicConfig{MinInSync: 2})

@@ -54,7 +54,7 @@ func TestRollbackFileCoversAllPlansOfAResumedRebalance(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestInterruptedRebalanceCanBeRolledBackAfterStop(t *testing.T) {
+func TestInterruptedRebalanceCanBeRolledBackOnceTheStopFlagHasEndedIt(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })
@@ -64,7 +64,7 @@ func TestInterruptedRebalanceCanBeRolledBackAfterStop(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestRollbackFileOfAnotherRebalanceIsNotOverwritten(t *testing.T) {
+func TestTwoRebalancesSaveTheirPreviousAssignmentsInSeparateFiles(t *testing.T) {
 	w := newWorld(t)
 	w.ends(removal(1), nil)
 	first := w.rollback()

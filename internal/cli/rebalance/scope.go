@@ -24,6 +24,7 @@ func SetScope(op *placement.Operation, flags placement.Scope) error {
 	if err := cmp.Or(topicsErr, excludedErr); err != nil {
 		return err
 	}
+	// The Union of a single list is that list, sorted and without duplicates.
 	op.Scope = placement.Scope{
 		Topics: topics, ExcludedTopics: excluded, Brokers: brokerids.Union(flags.Brokers), ExcludedBrokers: brokerids.Union(flags.ExcludedBrokers),
 	}

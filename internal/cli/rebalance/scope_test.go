@@ -34,7 +34,7 @@ func (w *world) brokersOf(topic string) (ids []int32) {
 	return slices.Compact(ids)
 }
 
-func TestSetScopeSortsAndDeduplicatesTopicsAndBrokers(t *testing.T) {
+func TestTopicAndBrokerFiltersAreSortedAndDeduplicated(t *testing.T) {
 	op := placement.Operation{Mode: placement.Full}
 	err := rebalance.SetScope(&op, placement.Scope{Topics: []string{"c, a{1,2}", "b\r\nc\r\n"}, Brokers: []int32{2, 1, 2}})
 	want := placement.Operation{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"a{1,2}", "b", "c"}, Brokers: []int32{1, 2}}}

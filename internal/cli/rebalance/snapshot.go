@@ -28,15 +28,15 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if opts.Traffic && !s.HasTraffic() {
 		return errors.New("--traffic: the snapshot has no bytesIn or bytesOut; write one with --traffic --snapshot, or remove the flag")
 	}
-	given, err := readUserPlan(opts, console)
+	userPlan, err := readUserPlan(opts, console)
 	if err != nil {
 		return err
 	}
-	p, err := makeProposal(s, opts, given, nil)
+	p, err := makeProposal(s, opts, userPlan, nil)
 	if err != nil {
 		return err
 	}
-	if given != nil && len(given.Shrinks(s)) > 0 {
+	if userPlan != nil && len(userPlan.Shrinks(s)) > 0 {
 		console.say("Partitions get fewer replicas. A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
 	}
 	if opts.ReplicationFactor > 0 {

@@ -13,7 +13,7 @@ import (
 // per command: later plans reuse the measurement. Measuring takes a while, so mistakes such as an unknown broker ID are refused
 // before it starts.
 func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error) {
-	s, err := c.observeIdleCluster(ctx)
+	s, err := c.observeUnlessOthersMoveReplicas(ctx)
 	if err != nil || !c.Options.Traffic || c.measuredTraffic != nil {
 		return s, err
 	}
@@ -26,7 +26,7 @@ func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error
 	if c.measuredTraffic, err = c.measureTraffic(ctx); err != nil {
 		return nil, err
 	}
-	return c.observeIdleCluster(ctx)
+	return c.observeUnlessOthersMoveReplicas(ctx)
 }
 
 func (c *Command) measureTraffic(ctx context.Context) (*traffic.Measurement, error) {

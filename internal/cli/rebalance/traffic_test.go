@@ -30,7 +30,7 @@ func withTraffic(mode placement.Mode, brokers ...int32) rebalance.Options {
 	return opts
 }
 
-func TestResumedTrafficRebalanceDoesNotMeasureAgain(t *testing.T) {
+func TestThroughputIsNotMeasuredAgainWhenARebalanceIsResumed(t *testing.T) {
 	w := hotWorld(t)
 	w.afterPlan = func() { w.waits = 2 }
 	w.ends(withTraffic(placement.Full), rebalance.ErrIncomplete, measuring, "1m0s left")

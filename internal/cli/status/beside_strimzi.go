@@ -17,8 +17,8 @@ import (
 // brokers when a node pool is scaled, and runs the rebalances that users request with an annotation on the Kafka. Sluice's
 // operator keeps the state of that work in a ConfigMap. A "record" is the parsed content of that ConfigMap.
 
-// addScaling adds the current scaling or requested rebalance to the report: to r.Moving if replicas are being moved, and to
-// r.Waiting if the work is blocked, has not started yet, or needs the user.
+// addScaling adds the current scaling or requested rebalance to r, the cluster's section of the report: to r.Moving if replicas
+// are being moved, and to r.Waiting if the work is blocked, has not started yet, or needs the user.
 func (c *cluster) addScaling(r *Cluster) {
 	name := strimziscaling.ConfigMapName(c.name)
 	record, err := strimziscaling.ParseRecord(c.configMapData(name))
@@ -34,7 +34,8 @@ func (c *cluster) addScaling(r *Cluster) {
 		item.Message = subject + ": " + strings.TrimPrefix(item.Message, subject+": ")
 		r.Moving = append(r.Moving, withProgress(item, c.configMapData(name)))
 	case blocker.Cause == moves.NotEnabled, blocker.Cause == moves.ReconciliationPaused, blocker.Cause == moves.NotStarted:
-		// The conditions of the Kafka already report these cases.
+		// The conditions of the Kafka already report these cases: the feature is off, the Kafka is paused, or the cluster has not
+		// started yet.
 	case blocker.Blocks():
 		if record.State != strimziscaling.Paused {
 			item = Item{Reason: strimziscaling.Paused}
@@ -73,6 +74,8 @@ func (c *cluster) addScaling(r *Cluster) {
 func (c *cluster) hasUnhandledScaling(record strimziscaling.Record) bool {
 	pools := c.StrimziScaling(record.Known)
 	isIdleOrReady := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
+	// pools.Leaving and pools.Gained are the IDs of removed and of new brokers. IsOff tells whether automatic rebalancing is
+	// turned off for a mode.
 	hasUnhandledScaleDown := !pools.IsOff(apiv1.ModeRemoveBrokers) && len(brokerids.Both(pools.Leaving, record.Known)) > 0
 	return isIdleOrReady && (len(pools.Gained) > 0 || hasUnhandledScaleDown)
 }

@@ -176,7 +176,7 @@ func TestKafkaUnreachableWarningIsHiddenOnlyIfMissingPodsExplainIt(t *testing.T)
 	expectText(t, scene(t, changes{"kafka": kafka, "pod0": ""}).report(t), "no answer")
 }
 
-func TestStatusNamesTheFailedNodeOfTheOperator(t *testing.T) {
+func TestStatusShowsTheFailedKubernetesNodeThatHostsAnOperatorPod(t *testing.T) {
 	pod := func(name, node, status string) string {
 		return `{apiVersion: v1, kind: Pod, metadata: {name: ` + name + `, namespace: sluice, labels: {app: sluice}}, spec: {nodeName: ` + node + `}, status: ` + status + `}`
 	}
@@ -250,7 +250,7 @@ func TestStatusSuggestsAKubectlCommandForTheObjectThatCausesEachProblem(t *testi
 	}
 }
 
-func TestStatusSuggestsAWebhookTestInsteadOfClaimingThatWebhooksAreReachable(t *testing.T) {
+func TestStatusSuggestsADryRunToVerifyThatWebhooksAreReachable(t *testing.T) {
 	expectText(t, scene(t).report(t), "not called", "kubectl label kafka shop -n kafka webhook-test=1 --dry-run=server")
 	for _, passesWithoutAnAnswer := range []changes{
 		{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`},
@@ -266,7 +266,7 @@ func TestUserLimitedToOneNamespaceIsToldWhichRoleToRequest(t *testing.T) {
 	expectText(t, k.report(t), "Role sluice-status", "list deployments in namespace sluice", "!--operator-namespace", "!deployments in this Kubernetes cluster")
 }
 
-func TestSluiceManagedAnnotationIsSuggestedOnlyIfTheOperatorRunsItsClusterController(t *testing.T) {
+func TestStatusSuggestsLettingSluiceRunAKafkaOnlyIfTheClusterControllerIsEnabled(t *testing.T) {
 	unclaimed := changes{"podset": "", "kafka": `{metadata: {annotations: null}, status: null}`}
 	expectText(t, scene(t, unclaimed).report(t), "sluice.dev/managed=true")
 	expectText(t, newKubernetes(t, unclaimed).report(t), "!sluice.dev/managed=true", "cluster controller does not run")

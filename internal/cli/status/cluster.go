@@ -22,16 +22,18 @@ func (c *cluster) report() Cluster {
 	c.addRebalances(&r)
 	if c.Kafka != nil {
 		r.RunBy = c.runBy()
-		r.Ready, r.Stale = c.isReady(), c.isStale()
-		c.addCauses(&r)
+		r.Ready, r.Stale = c.isReady(), c.isKafkaStatusStale()
+		c.addPodDownCauses(&r)
 		c.addFeatures(&r)
 		c.addScaling(&r)
-		c.addLeaders(&r)
+		c.addDemotionAndLeaderBalancing(&r)
 		c.addConditions(&r)
 	}
 	c.addPoolsWithoutKafka(&r)
 	c.addDeletions(&r)
 	c.addTopics(&r)
+	// Owner is the operator that moves the replicas, which need not be the operator that runs the pods (runBy). With
+	// SluiceBesideStrimzi, Strimzi runs the pods, and Sluice moves the replicas.
 	if c.isOperatorDown() && c.Kafka != nil && c.Owner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
 		// Kafka finishes the reassignments in flight, but without the operator nothing starts further moves or updates the
 		// progress.
@@ -47,9 +49,9 @@ func (c *cluster) isReady() bool {
 	return conditions.Ready(c.Kafka.Status.Conditions) && c.Kafka.Status.ObservedGeneration >= c.Kafka.Generation
 }
 
-// isStale reports whether the status of the Kafka may be outdated: Sluice is responsible for running the Kafka, but the operator
-// is down, or its cluster controller is disabled for this namespace.
-func (c *cluster) isStale() bool {
+// isKafkaStatusStale reports whether the status of the Kafka may be outdated: Sluice is responsible for running the Kafka, but
+// the operator is down, or its cluster controller is disabled for this namespace.
+func (c *cluster) isKafkaStatusStale() bool {
 	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacksController(clusterController))
 }
 
@@ -128,7 +130,7 @@ const (
 	reasonAddressPending       = "AddressPending"
 	reasonAddressShared        = "AddressShared"
 	reasonAddressOutdated      = "AddressOutdated"
-	reasonLoadBalancerHeld     = "LoadBalancerHeld"
+	reasonLoadBalancerHeld     = "LoadBalancerHeld" // Sluice refuses to create a load balancer that might be public
 	reasonReconciliationFailed = "ReconciliationFailed"
 	reasonClusterNotStarted    = "ClusterNotStarted"
 	reasonUnsupportedVersion   = "UnsupportedVersion"
@@ -144,14 +146,14 @@ func (c *cluster) addConditions(r *Cluster) {
 		r.Waiting = append(r.Waiting, item)
 	} else if !r.Ready || r.RunBy == runByNobody {
 		item := c.explainNotReady()
-		item.isRedundant = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
+		item.isRedundant = item.Reason == reasonPodsNotReady && r.allDownPodsHaveACause ||
 			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the health section shows that warning
 		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
 		switch item := itemFromCondition(condition); condition.Type {
 		case apiv1.ConditionEvictionsWait:
-			item.isRedundant = c.reportsPodsNotReady() || r.podsAreExplained
+			item.isRedundant = c.reportsPodsNotReady() || r.allDownPodsHaveACause
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
 			if len(r.Moving) == 0 { // otherwise the report already lists the running KafkaRebalance

@@ -46,7 +46,7 @@ type input struct {
 type cluster struct {
 	// kubectl holds the namespace, and builds the commands that the report suggests.
 	kubectl
-	// Policy holds the Kafka, its node pools and its StrimziPodSets, and decides from them who may move replicas. Policy.Kafka is
+	// Policy decides who may move replicas. Its inputs are promoted fields: c.Kafka, c.Pools and c.PodSets. Policy.Kafka is
 	// nil if the Kafka does not exist or could not be read.
 	moves.Policy
 	name string
@@ -65,9 +65,11 @@ type cluster struct {
 	// exist, and are used to suggest the correct label.
 	otherKafkaNames []string
 
+	// readAt is when the pods were read, by the clock of the API server.
 	readAt time.Time
 	pods   kafkaPods
-	// unexplainedPods are the pods that are down although no machine, volume or finalizer explains why.
+	// unexplainedPods are the pods that are down for no known cause. Known causes are a failed Kubernetes Node, a volume that
+	// blocks scheduling, and a finalizer.
 	unexplainedPods []downPod
 	// services and quotas are only read if the Kafka is not ready.
 	services corev1.ServiceList
@@ -189,6 +191,7 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	c.PodSets, wasRead = r.listNames(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet,
 		Query{Resource: "strimzipodsets", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelKind: apiv1.KindKafka}})
 	if wasRead {
+		// ObservedAt is when the StrimziPodSets were read. It stays zero after a failure, so that an empty list is not trusted.
 		c.ObservedAt = r.api.Now()
 	}
 	c.readAt = r.api.Now()

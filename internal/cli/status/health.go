@@ -71,6 +71,7 @@ func (c *cluster) whyNotMonitored() string {
 		return "these resources lack the label " + apiv1.LabelCluster
 	case c.Kafka == nil:
 		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
+	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (Owner).
 	case c.runBy() != runBySluice && c.Owner() != moves.SluiceBesideStrimzi:
 		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use sluice check"
 	case c.isOperatorDown():
@@ -110,6 +111,7 @@ func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 			return []Step{c.step("Check the pods of the controllers:", "describe", "pod", pods[0], pods[1:]...)}
 		}
 	case p.Kind == health.DisksNearlyFull && canRequestRebalance:
+		// The rebalance mode "relieve" moves just enough replicas to bring every disk below the usage limit.
 		return c.stepsToRequestRebalance("To ask for a proposal that makes room:", "relieve")
 	case p.Kind == health.DisksNearlyFull && pool != "":
 		return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}

@@ -17,7 +17,8 @@ import (
 // label can name an external cluster, which has no Kafka resource.
 func (c *cluster) hasNoKafka() bool { return c.Kafka == nil && c.kafkaWasRead }
 
-// addPoolsWithoutKafka adds the node pools whose cluster label matches no Kafka, so that no operator reconciles them.
+// addPoolsWithoutKafka adds to the report r the node pools whose cluster label matches no Kafka. No operator reconciles such a
+// node pool.
 func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
 	for _, pool := range c.Pools {
 		if c.hasNoKafka() && pool.DeletionTimestamp == nil {

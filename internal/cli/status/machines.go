@@ -122,5 +122,5 @@ func (k kubectl) machineCause(pod downPod, now time.Time, linkToGuides bool) cau
 	if linkToGuides {
 		item.Next = append(item.Next, Step{Advice: guide})
 	}
-	return cause{item, item.Object}
+	return cause{Item: item, key: item.Object}
 }

@@ -101,9 +101,9 @@ func withProgress(item Item, data map[string]string) Item {
 	return item
 }
 
-// addLeaders adds to the report the state of broker demotions, which move all leaders off a broker, and of automatic leader
-// balancing. The operator records both in a ConfigMap.
-func (c *cluster) addLeaders(r *Cluster) {
+// addDemotionAndLeaderBalancing adds to the report the state of broker demotions, which move all leaders off a broker, and of
+// automatic leader balancing. The operator records both in a ConfigMap.
+func (c *cluster) addDemotionAndLeaderBalancing(r *Cluster) {
 	name := leadership.ConfigMapName(c.name)
 	record, err := leadership.ParseRecord(c.configMapData(name))
 	if err != nil {
@@ -118,6 +118,7 @@ func (c *cluster) addLeaders(r *Cluster) {
 		case leadership.ChangingLeaders:
 			r.Moving = append(r.Moving, item)
 		case leadership.Waiting, leadership.Incomplete, leadership.Uneven:
+			// Ask what keeps Sluice from changing leaders, such as a pause annotation. The check for demotions serves both items.
 			item.Next = c.stepsToResumeMoves(c.Blocker(moves.Demotion))
 			r.Waiting = append(r.Waiting, item)
 		case leadership.Demoted:

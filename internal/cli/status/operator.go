@@ -137,7 +137,7 @@ func (o *operator) webhooks() Webhooks {
 		w.State = Unknown
 	case hook == nil || mutating == nil || len(hook.ClientConfig.CABundle) == 0:
 		w.State = NotConfigured
-	case hook.ClientConfig.Service == nil:
+	case hook.ClientConfig.Service == nil: // the webhook has a URL instead of a Service, so there are no endpoints to count
 		w.State = External
 	case !o.endpoints.Known():
 		w.State = Unknown
@@ -168,7 +168,11 @@ func (o *operator) report() Operator {
 		Namespace: o.namespace, Name: o.deployment.Name, Version: o.version(), State: o.state(),
 		Controllers: o.listFlag("controllers"), WatchNamespaces: o.listFlag("watch-namespaces"), Webhooks: o.webhooks(),
 	}
-	machineProblems, otherDownPods := groupByCause(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
+	// Find the pods that are down because of their Kubernetes Node, which messages call a "machine".
+	const linkToGuides = false // the recovery guide covers only Kafka pods
+	machineProblems, otherDownPods := groupByCause(o.downPods, func(pod downPod) cause {
+		return o.machineCause(pod, o.readAt, linkToGuides)
+	})
 	if r.State == Down || r.Webhooks.State == Down {
 		item := Item{Reason: "OperatorDown"}
 		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {

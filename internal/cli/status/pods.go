@@ -37,9 +37,9 @@ type kafkaPods struct {
 
 func isDown(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil || !conditions.PodReady(pod) }
 
-// queryForKafkaNodes returns the query for the pods, PVCs or Services of this cluster's brokers and controllers. Strimzi and
+// queryByKafkaNodeLabels returns the query for the pods, PVCs or Services of this cluster's brokers and controllers. Strimzi and
 // Sluice use the same labels for these objects.
-func (c *cluster) queryForKafkaNodes(resource string) Query {
+func (c *cluster) queryByKafkaNodeLabels(resource string) Query {
 	return Query{Resource: resource, Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelName: c.name + "-kafka"}}
 }
 
@@ -47,11 +47,11 @@ func (c *cluster) queryForKafkaNodes(resource string) Query {
 // down or minutes behind.
 func (c *cluster) readPods(ctx context.Context, r *reader) {
 	// For a Kafka that is known to be ready, a failure to read the pods is not worth reporting.
-	if c.isReady() && !c.isStale() {
+	if c.isReady() && !c.isKafkaStatusStale() {
 		r = r.ignoringFailures()
 	}
 	var pods corev1.PodList
-	if c.pods.wereRead = r.list(ctx, c.queryForKafkaNodes("pods"), &pods); !c.pods.wereRead {
+	if c.pods.wereRead = r.list(ctx, c.queryByKafkaNodeLabels("pods"), &pods); !c.pods.wereRead {
 		return
 	}
 	for _, pool := range c.Pools {
@@ -117,23 +117,25 @@ func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, un
 	return items, unexplained
 }
 
-// addCauses adds to the report why the Kafka's pods are down, and stores the pods without a known cause in c.unexplainedPods.
-func (c *cluster) addCauses(r *Cluster) {
+// addPodDownCauses adds to the report why the Kafka's pods are down, and stores the pods without a known cause in
+// c.unexplainedPods.
+func (c *cluster) addPodDownCauses(r *Cluster) {
 	r.Causes, c.unexplainedPods = groupByCause(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
-	r.podsAreExplained = len(c.unexplainedPods)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
-	if c.isStale() && c.isOperatorDown() && len(c.unexplainedPods)+len(missing) > 0 {
+	r.allDownPodsHaveACause = len(c.unexplainedPods)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
+	if c.isKafkaStatusStale() && c.isOperatorDown() && len(c.unexplainedPods)+len(missing) > 0 {
 		r.Causes = append(r.Causes, c.unexplainedPodsItem(missing))
 	}
 }
 
 func (c *cluster) causeOf(pod downPod) cause {
-	if found := c.machineCause(pod, c.readAt, c.runBy() == runBySluice); found.key != "" {
+	linkToGuides := c.runBy() == runBySluice // the recovery guide covers only pods that Sluice runs
+	if found := c.machineCause(pod, c.readAt, linkToGuides); found.key != "" {
 		return found
 	}
 	if isStuckTerminating(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
 		item := c.deletionItem("Pod", pod)
-		return cause{item, item.Object}
+		return cause{Item: item, key: item.Object}
 	}
 	return c.volumeCause(pod)
 }

@@ -74,7 +74,7 @@ type Cluster struct {
 	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
 	Health   Health   `json:"health"`
-	// Causes are the machines, PVCs and finalizers that keep pods down.
+	// Causes say why pods are down: because of a Kubernetes Node, a PVC or a finalizer.
 	Causes []Item `json:"causes,omitempty"`
 	// Topics is nil if the KafkaTopics could not be read.
 	Topics *Topics `json:"topics,omitempty"`
@@ -83,8 +83,8 @@ type Cluster struct {
 	Waiting  []Item `json:"waiting,omitempty"`
 	Warnings []Item `json:"warnings,omitempty"`
 
-	// podsAreExplained is true if some pods are down or missing, and the report names a cause for each of them.
-	podsAreExplained bool
+	// allDownPodsHaveACause is true if some pods are down or missing, and the report names a cause for each of them.
+	allDownPodsHaveACause bool
 	// hasNoKafka is true if it is certain that no Kafka with this name exists.
 	hasNoKafka bool
 }

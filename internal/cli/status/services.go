@@ -16,7 +16,7 @@ func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 	if c.isReady() {
 		return
 	}
-	r.ignoringFailures().list(ctx, c.queryForKafkaNodes("services"), &c.services)
+	r.ignoringFailures().list(ctx, c.queryByKafkaNodeLabels("services"), &c.services)
 	r.ignoringFailures().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
 }
 
@@ -43,7 +43,7 @@ func (c *cluster) pendingService(pod string) string {
 // balancer. There are two such warnings:
 //   - AddressPending: the pod's Service exists, but has no address yet.
 //   - LoadBalancerHeld: Sluice refuses to create a broker's Service, because the Service would lack an annotation that those of
-//     the other brokers have.
+//     the other brokers have. Without that annotation, the load balancer might be public.
 func (c *cluster) awaitsLoadBalancer(pod string) bool {
 	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
 	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)

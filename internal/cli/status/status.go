@@ -1,5 +1,6 @@
-// Package status implements `sluice status`. It reads the operator and the Kafka clusters from Kubernetes, and prints what is
-// moving, what is waiting and what to do next. The function gather does all the reading, and the later steps are pure functions.
+// Package status implements `sluice status`. It reads the operator and the Kafka clusters from Kubernetes, and prints which
+// replicas and leaders are being moved, which changes are blocked or pending, and what to do next. The function gather does all
+// the reading, and the later steps are pure functions.
 //
 // The kubectl commands that the status suggests are built from the names and fields of objects. They are never copied from the
 // message of a condition, because an untrusted tenant may have written that text, and an administrator would run the command.

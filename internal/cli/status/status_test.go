@@ -120,7 +120,7 @@ func TestClusterHealthIsUnknownWithoutACurrentReportFromTheOperator(t *testing.T
 	}
 }
 
-func TestForbiddenRequestIsListedWithoutMarkingTheClusterAsFaulty(t *testing.T) {
+func TestMissingRBACPermissionIsNotReportedAsAClusterProblem(t *testing.T) {
 	for resource, want := range map[string]health.State{
 		"deployments": health.Unknown, "leases": health.Unknown, "configmaps": health.Unknown, "kafkas": health.Unknown,
 		"validatingwebhookconfigurations": health.Healthy, "mutatingwebhookconfigurations": health.Healthy, "endpointslices": health.Healthy,
@@ -160,7 +160,7 @@ func TestSuggestedKubectlCommandIsNeverCopiedFromUntrustedConfigMapText(t *testi
 	}
 }
 
-func TestStatusSaysChangesAreAcceptedUncheckedWhileFailOpenWebhooksAreDown(t *testing.T) {
+func TestStatusDescribesAWebhookOutageAccordingToTheFailurePolicy(t *testing.T) {
 	for policy, refused := range map[string]bool{"Fail": true, "Ignore": false} {
 		r := newKubernetes(t, changes{
 			"endpoints":  "",
@@ -216,7 +216,7 @@ func TestWatchKeepsPrintingChangesAfterAnAPIServerOutage(t *testing.T) {
 	}
 }
 
-func TestClusterIsUnavailableIfAConditionReportsOfflinePartitions(t *testing.T) {
+func TestHealthIsShownAsUnavailableIfTheKafkaResourceWarnsOfOfflinePartitions(t *testing.T) {
 	c := newKubernetes(t, changes{"kafka": `{status: {conditions: [{type: Warning, status: "True", reason: OfflinePartitions}]}}`}).report(t).Clusters[0]
 	if c.Health.State != health.Unavailable || len(c.Health.Problems) != 1 || len(c.Warnings) > 0 {
 		t.Errorf("%+v", c)

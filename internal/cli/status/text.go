@@ -72,6 +72,7 @@ func (p *page) writeOperator(o *Operator) {
 	if o.Webhooks.FailsOpen {
 		outageEffect = "accepted without a check"
 	}
+	// "not called" means that this command has sent no request through the webhooks, so it cannot tell whether they answer.
 	webhooks := map[State]string{
 		Running:       "configured, " + words.Count(o.Webhooks.ReadyEndpoints, "ready endpoint") + ", not called",
 		Down:          "NO READY ENDPOINT, so changes to Kafka resources are " + outageEffect,
@@ -112,10 +113,11 @@ func (p *page) writeCluster(c *Cluster) {
 	}
 	p.writeHeading(title)
 	if len(c.Features) > 0 {
+		// The row lists the active features, as in "Sluice does  admission, topics".
 		p.writeRow("Sluice does", strings.Join(c.Features, ", "))
 	}
 	p.writeItems("Cause", c.Causes, maxListedItems)
-	p.writeHealth(c.Health, c.podsAreExplained,
+	p.writeHealth(c.Health, c.allDownPodsHaveACause,
 		slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
 	p.writeTopics(c.Topics)
 	p.writeItems("Moving", c.Moving, maxListedItems)
@@ -123,10 +125,10 @@ func (p *page) writeCluster(c *Cluster) {
 	p.writeItems("Warning", c.Warnings, maxListedItems)
 }
 
-// writeHealth writes the health of a cluster and its problems. The two flags avoid repetition. podsAreExplained means that the
-// rows above give a cause for every pod that is down. connectionIsExplained means that a row below says why Sluice cannot
+// writeHealth writes the health of a cluster and its problems. The two flags avoid repetition. allDownPodsHaveACause means that
+// the rows above give a cause for every pod that is down. connectionIsExplained means that a row below says why Sluice cannot
 // connect to Kafka.
-func (p *page) writeHealth(h Health, podsAreExplained, connectionIsExplained bool) {
+func (p *page) writeHealth(h Health, allDownPodsHaveACause, connectionIsExplained bool) {
 	if h.Message != "" {
 		p.writeRow("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
 	} else {
@@ -136,7 +138,7 @@ func (p *page) writeHealth(h Health, podsAreExplained, connectionIsExplained boo
 		if connectionIsExplained && problem.Reason == string(health.NotObserved) {
 			problem.Message = "Sluice cannot read the cluster, for the reason below"
 		}
-		if kind := health.Kind(problem.Reason); podsAreExplained && (kind.IsPartOfARestart() || kind == health.NotObserved) {
+		if kind := health.Kind(problem.Reason); allDownPodsHaveACause && (kind.IsPartOfARestart() || kind == health.NotObserved) {
 			problem.Next = nil // the pods that are down cause this problem, and advice for them was already printed
 		}
 		label := "Problem"

@@ -31,7 +31,8 @@ func (c *cluster) addTopics(r *Cluster) {
 		case state == topicplan.StateUnmanaged:
 			r.Topics.Unmanaged++
 		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || noneReconciled):
-			item := c.mislabeledItem(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
+			isNew := t.Status.TopicID == "" // only a KafkaTopic that has no topic yet can safely get another label
+			item := c.mislabeledItem(apiv1.KindKafkaTopic, t, isNew)
 			if !hasFailed {
 				item.Reason = "Pending"
 			}

@@ -43,7 +43,7 @@ func (c *cluster) volumeCause(pod downPod) cause {
 		item.Object = "Node/" + m.name
 		item.Message = "only this machine has the volume of PVC " + m.pinnedPVC.Name + ", but the scheduler says: " + schedulerMessage
 		item.Next = []Step{c.clusterScopedStep("Check that the machine is ready, is not cordoned, and has room:", "describe", "node", m.name)}
-		return cause{item, item.Object}
+		return cause{Item: item, key: item.Object}
 	}
 	// No single Node is known, but the scheduler's message may still blame the node affinity of a bound volume.
 	pvcs := stuckpod.PVCs(pod.Pod, c.pods.pvcs)
@@ -61,7 +61,7 @@ func (c *cluster) volumeCause(pod downPod) cause {
 		c.clusterScopedStep("The node affinity names the machine or the zone:", "describe", "pv", pvcs[i].Spec.VolumeName),
 		c.clusterScopedStep("Check that a Node there is ready and is not cordoned:", "get", "nodes"),
 	}
-	return cause{item, item.Object}
+	return cause{Item: item, key: item.Object}
 }
 
 // noProvisioner is the provisioner of a StorageClass whose volumes an administrator creates.
@@ -107,5 +107,5 @@ func (c *cluster) unboundPVCCause(pvc *corev1.PersistentVolumeClaim) cause {
 		why = classDescription + " has not provided a volume yet"
 	}
 	item.Message = "the PVC is not bound, because " + why
-	return cause{item, classDescription}
+	return cause{Item: item, key: classDescription}
 }

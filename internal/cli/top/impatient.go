@@ -12,6 +12,7 @@ import (
 // Client is the part of the Kafka client that Impatient needs.
 type Client interface {
 	Kafka
+	// ListedPartitions returns the partitions from the metadata alone. Unlike Partitions, it does not list reassignments.
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 }
 
@@ -28,7 +29,7 @@ type impatientClient struct {
 	listDuration atomic.Int64
 }
 
-// DescribeCluster implements traffic.Kafka.
+// DescribeCluster returns the registered brokers, from the first broker that answers.
 func (c *impatientClient) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	return firstAnswer(ctx, c.retryDelay(), c.Client.DescribeCluster)
 }
@@ -45,12 +46,12 @@ func (c *impatientClient) Partitions(ctx context.Context) ([]observed.Partition,
 	})
 }
 
-// Storage implements traffic.Kafka.
+// Storage returns the topic configs that make brokers store records differently from how they were produced.
 func (c *impatientClient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
 }
 
-// DefaultConfig implements Kafka.
+// DefaultConfig returns the cluster-wide broker config, from the first broker that answers.
 func (c *impatientClient) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	return firstAnswer(ctx, c.retryDelay(), c.Client.DefaultConfig)
 }
@@ -80,7 +81,7 @@ func (c *impatientClient) EndOffsets(ctx context.Context, broker int32, partitio
 	return ends, c.trackResponsiveness(ctx, broker, began, err)
 }
 
-// Replicas implements traffic.Kafka.
+// Replicas returns a broker's log directories with the replicas in them, and records whether the broker has responded.
 func (c *impatientClient) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	began := time.Now()
 	dirs, err := c.Client.Replicas(ctx, broker)

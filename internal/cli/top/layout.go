@@ -15,8 +15,8 @@ import (
 const maxNameInSentence, minNameWidth = 40, 12
 
 // layout holds the column widths that the lists of brokers, topics, partitions and groups share, so that they line up. A line
-// consists of a name, up to five numeric columns (the figures), a graph, and an optional mark. The mark is a short label, such
-// as "? gaps", which warns that the figures are uncertain.
+// consists of a name, up to five numeric columns (the figures), a graph, and an optional mark. The mark is a short label, which
+// warns that the figures are uncertain. For example, "? no answer" means that a broker did not respond.
 type layout struct {
 	// graphAndMarkWidth is the width that is left after the name and the figures. markWidth is the width of the longest mark,
 	// including the space before it.

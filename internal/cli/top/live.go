@@ -45,6 +45,8 @@ const framesPerSecond = 20
 // keepSampling measures the traffic repeatedly until ctx is done, and passes each result to show. It returns an error only if
 // the first measurement fails. Later errors are passed to show, so that the view displays them.
 func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
+	// sampler.Sample reads the raw offsets and log sizes from Kafka. The observer turns those readings into a sample, which holds
+	// the report that the view shows.
 	o := c.newObserver()
 	sampler := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: o.Clock})
 	err := c.checkFilters(ctx)

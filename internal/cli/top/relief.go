@@ -16,25 +16,26 @@ const (
 	// minPeakReduction is the smallest improvement for which a full rebalance is suggested although the traffic would remain
 	// uneven. 0.1 means that the highest traffic of any broker must drop by 10%.
 	minPeakReduction = 0.1
-	// assumedDiskSize is the disk size that findRelief assumes for each broker, so that disk space never limits its trial plans.
-	// The `sluice rebalance --dry-run` that is suggested to the user then plans with the real sizes.
+	// assumedDiskSize is the disk size that findHelpfulRebalance assumes for each broker, so that disk space never limits its
+	// trial plans. The `sluice rebalance --dry-run` that is suggested to the user then plans with the real sizes.
 	assumedDiskSize = 1 << 50
-	// cacheLifetimeFactor limits the CPU time that the live view spends in findRelief, which takes seconds for 100,000
+	// cacheLifetimeFactor limits the CPU time that the live view spends in findHelpfulRebalance, which takes seconds for 100,000
 	// partitions. For example, a result that took 2 seconds to compute is reused for 20 seconds.
 	cacheLifetimeFactor = 10
 )
 
-// cachedRelief caches the last result of findRelief, together with its inputs and its expiry time.
-type cachedRelief struct {
+// cachedRebalance caches the last result of findHelpfulRebalance, together with its inputs and its expiry time.
+type cachedRebalance struct {
 	op            placement.Operation
 	busiestBroker int32
 	demoted       []int32
 	expiresAt     time.Time
 }
 
-// findReliefCached returns the result of findRelief. It reuses the last result unless that has expired, or the busiest broker or
-// the demoted brokers have changed. A demoted broker is a broker that the user has told Sluice to keep free of leaders.
-func (o *observer) findReliefCached(a *traffic.Activity, clusterReport *Report, mean float64) placement.Operation {
+// findHelpfulRebalanceCached returns the result of findHelpfulRebalance. It reuses the last result unless that has expired, or
+// the busiest broker or the demoted brokers have changed. A demoted broker is a broker that the user has told Sluice to keep free
+// of leaders.
+func (o *observer) findHelpfulRebalanceCached(a *traffic.Activity, clusterReport *Report, mean float64) placement.Operation {
 	var demoted []int32
 	for _, b := range a.Registration.Brokers {
 		if o.defaultConfig.Demotes(b.ID) {
@@ -42,18 +43,18 @@ func (o *observer) findReliefCached(a *traffic.Activity, clusterReport *Report, 
 		}
 	}
 	began, busiestBroker := o.Clock.Now(), clusterReport.Brokers[0].ID
-	if last := o.lastRelief; last.busiestBroker != busiestBroker || !slices.Equal(last.demoted, demoted) || !began.Before(last.expiresAt) {
-		op := findRelief(a, clusterReport, demoted, mean)
-		o.lastRelief = cachedRelief{op, busiestBroker, demoted, began.Add(cacheLifetimeFactor * o.Clock.Since(began))}
+	if last := o.lastHelpfulRebalance; last.busiestBroker != busiestBroker || !slices.Equal(last.demoted, demoted) || !began.Before(last.expiresAt) {
+		op := findHelpfulRebalance(a, clusterReport, demoted, mean)
+		o.lastHelpfulRebalance = cachedRebalance{op, busiestBroker, demoted, began.Add(cacheLifetimeFactor * o.Clock.Since(began))}
 	}
-	return o.lastRelief.op
+	return o.lastHelpfulRebalance.op
 }
 
-// findRelief returns the cheapest rebalance operation that lowers the traffic of the busiest broker enough, or the zero
-// Operation if none does. An operation is enough if it brings every broker below hotRatio times mean, the mean traffic per
-// broker. A full rebalance is also enough if it achieves minPeakReduction. clusterReport must cover the whole cluster, with the
-// busiest broker first.
-func findRelief(a *traffic.Activity, clusterReport *Report, demoted []int32, mean float64) placement.Operation {
+// findHelpfulRebalance returns the cheapest rebalance operation that lowers the traffic of the busiest broker enough, or the zero
+// Operation if none does. mean is the average traffic per broker. An operation is enough if no broker is overloaded afterward,
+// that is, if each has less than hotRatio (1.3) times that average. A full rebalance is also enough if it achieves
+// minPeakReduction. clusterReport must cover the whole cluster, with the busiest broker first.
+func findHelpfulRebalance(a *traffic.Activity, clusterReport *Report, demoted []int32, mean float64) placement.Operation {
 	var brokers []placement.Broker
 	for _, b := range a.Registration.Brokers {
 		brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Capacity: assumedDiskSize, Demoted: slices.Contains(demoted, b.ID)})

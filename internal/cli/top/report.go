@@ -52,8 +52,9 @@ type Total struct {
 	Rate
 }
 
-// Marks lists the reasons why the figures in a row are uncertain, for example that a broker did not answer. Each entry is the
-// Reason of one of the report's BlindSpots.
+// Marks lists the reasons why the figures in a row are uncertain, for example that a broker did not answer. The output marks such
+// a row with a question mark. Each reason comes from a measurement's Doubt, and is explained to the user by the entry of
+// Report.BlindSpots that has the same Reason.
 type Marks []string
 
 func (m *Marks) add(reasons ...string) {
@@ -73,10 +74,11 @@ type Broker struct {
 	placement.Traffic
 	RecordsIn float64 `json:"recordsIn"`
 	Marks     Marks   `json:"blindSpots,omitempty"`
-	// readMarks are the reasons why the consumer traffic of the broker is uncertain, and maxReadError is the largest possible
-	// error in that traffic, in bytes per second. The reasons are copied to Marks only if that error is significant.
-	readMarks    Marks
-	maxReadError float64
+	// consumerTrafficMarks are the reasons why the consumer traffic of the broker is uncertain, and consumerTrafficMargin is the
+	// largest possible error in that traffic, in bytes per second. The reasons are copied to Marks only if that error is
+	// significant.
+	consumerTrafficMarks  Marks
+	consumerTrafficMargin float64
 }
 
 // Topic is the traffic of one topic, summed over its measured partitions.

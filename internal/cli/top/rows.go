@@ -114,7 +114,7 @@ func (l list) withoutIdle() list {
 }
 
 // markLabels maps each reason why a row's figures can be uncertain to the short label that is shown next to the row. The most
-// serious reason comes first.
+// serious reason comes first. A label is only a key: the list of blind spots in the output repeats it with a full explanation.
 var markLabels = []struct{ reason, label string }{
 	{traffic.UnmeasuredBrokers, "no answer"}, {traffic.UnmeasuredPartitions, "gaps"}, {traffic.StalledGroups, "stalled"},
 	{traffic.PartialCopies, "copying"}, {traffic.RareCommits, "commits"}, {traffic.GroupsWithoutCommits, "commits"},

@@ -42,9 +42,9 @@ const configReadInterval, deniedConfigReadInterval = 5 * time.Second, 15 * time.
 // which kind of rebalance would relieve the busiest broker.
 type observer struct {
 	Command
-	defaultConfig  observed.Config
-	nextConfigRead time.Time
-	lastRelief     cachedRelief
+	defaultConfig        observed.Config
+	nextConfigRead       time.Time
+	lastHelpfulRebalance cachedRebalance
 }
 
 func (c Command) newObserver() *observer {
@@ -55,6 +55,7 @@ func (c Command) newObserver() *observer {
 }
 
 func (o *observer) observe(ctx context.Context, s *traffic.Sampler) sample {
+	// An open transaction can block a consumer group. The sampler records such groups, so that the verdict can name that cause.
 	s.FindOpenTransactions(ctx, o.Kafka)
 	a := s.Activity()
 	if a == nil {

@@ -17,6 +17,8 @@ import (
 // This file draws the live view of `sluice top`: a header with the tabs, a body with the lists of the selected tab, and a
 // footer. The state of the view and the handling of keys are in view.go.
 
+// tabNames are the titles of the tabs, each after the key that selects it. Blind spots are traffic that could not be measured
+// reliably.
 var tabNames = [tabCount]string{"1 All", "2 Brokers", "3 Topics", "4 Partitions", "5 Groups", "6 Members", "? Blind spots"}
 
 // The styles of the live view. Bubble Tea removes the styles that a terminal does not support, and removes colors if NO_COLOR is
@@ -54,6 +56,7 @@ func (v *view) bodyHeight() int { return max(v.height-len(v.header())-len(v.foot
 func (v *view) header() []string {
 	status, summary := "Taking the first samples...", ""
 	if r := v.report; r != nil {
+		// The figures are averages over the sampling window. "mean of 30s, up to 12:00:01" gives its length and its end time.
 		status, summary = fmt.Sprintf("mean of %s, up to %s", r.Window.Length().Round(time.Second), r.Window.To.Format(time.TimeOnly)), r.summary()
 		if age := v.now.Sub(r.Window.To); age >= staleAfter {
 			status += warningStyle.Styled(fmt.Sprintf(" (%s ago)", age.Round(time.Second)))
@@ -108,7 +111,8 @@ func (v *view) body() (lines []string) {
 		lists[0].rows = lists[0].rows[rowIndex:min(rowIndex+page, len(lists[0].rows))]
 	}
 	l := newLayout(v.width-2, minGraphColumns, lists)
-	// A row with uncertain figures ends in a label such as "? gaps", which takes its room from the graph.
+	// r.marks are the reasons why the figures of a row are uncertain. Such a row ends in a label such as "? no answer", which
+	// takes its room from the graph.
 	graph := func(r row) string {
 		if label := r.marks.label(); label != "" {
 			return v.trends.graph(r, max(l.graphAndMarkWidth-len(label)-1, 0), l.graphAndMarkWidth)

@@ -21,6 +21,7 @@ const minBarWidth = 3
 // rows. Members of consumer groups are listed only if the report is narrowed, for example to one broker or topic.
 func (r *Report) table(limit int) string {
 	var page words.Page
+	// The figures are averages over the sampling window. "mean of 30s, up to 12:00:01" gives its length and its end time.
 	page.Paragraph("", fmt.Sprintf("Cluster %s: mean of %s, up to %s", r.ClusterID, r.Window.Length().Round(time.Second), r.Window.To.Format("2006-01-02 15:04:05 MST")))
 	page.Paragraph("", r.summary())
 	lists := []list{r.brokerList(), r.topicList().withoutIdle(), r.partitionList().withoutIdle(), r.groupList().withoutIdle()}
@@ -35,6 +36,7 @@ func (r *Report) table(limit int) string {
 	l := newLayout(words.PageWidth, minBarWidth, lists)
 	for _, list := range lists {
 		// The first row is the busiest, and gets a bar of the full width. The other bars are proportionally shorter.
+		// The bars share their room with the marks, which are labels such as "? no answer" on rows with uncertain figures.
 		bar := func(r row) string {
 			return strings.Repeat("█", int(math.Round(float64(max(l.graphAndMarkWidth-l.markWidth, 0))*r.traffic/max(1, list.rows[0].traffic))))
 		}
@@ -43,6 +45,7 @@ func (r *Report) table(limit int) string {
 		}
 	}
 	replication := "For brokers, both include replication."
+	// With --broker, IN and OUT of a topic or partition count only the traffic that passes through that broker.
 	if r.scope.broker != "" {
 		replication = "Both are this broker's part, and include replication."
 	}
@@ -60,7 +63,7 @@ func (r *Report) summary() string {
 }
 
 // blindSpotText lists the blind spots: traffic that the measurement has missed or may have measured wrongly. An entry begins
-// with the label that the affected rows show, such as "[? gaps]".
+// with the label that the affected rows show, such as "[? no answer]" for a broker that did not respond.
 func (r *Report) blindSpotText() string {
 	var page words.Page
 	for _, spot := range r.BlindSpots {

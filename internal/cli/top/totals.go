@@ -50,16 +50,16 @@ func (s scope) hasPartition(p *traffic.PartitionActivity) bool {
 type totals struct {
 	*Report
 	brokers map[int32]*Broker
-	// groupIndexes and members hold the index of each group in Report.Groups, and of each member in Group.Members.
+	// groupIndexes holds the index of each group in Report.Groups, and memberIndexes that of each member in Group.Members.
 	groupIndexes  map[string]int
 	memberIndexes map[[3]string]int
 	// unmeasuredTopics holds the topics that have a partition without a measurement, and the reason for each.
 	unmeasuredTopics map[string]string
 }
 
-// negligibleError is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked with a question
+// negligibleMargin is the fraction of a broker's outgoing traffic that may be uncertain before its row is marked with a question
 // mark.
-const negligibleError = 0.05
+const negligibleMargin = 0.05
 
 // newReport builds the report for the selected scope, and leaves its Verdict empty. defaultConfig is Kafka's cluster-wide broker
 // config, in which `sluice rebalance` records the demoted brokers, which should lead no partitions.
@@ -76,8 +76,8 @@ func newReport(a *traffic.Activity, defaultConfig observed.Config, selection sco
 	}
 	for _, registered := range a.Registration.Brokers {
 		b := t.broker(registered.ID)
-		if b.maxReadError > negligibleError*b.Out {
-			b.Marks.add(b.readMarks...)
+		if b.consumerTrafficMargin > negligibleMargin*b.Out {
+			b.Marks.add(b.consumerTrafficMarks...)
 		}
 		if b.Marks.add(a.BrokerDoubts[b.ID]...); selection.hasBroker(b.ID) {
 			b.Down, b.Demoted = registered.Fenced, defaultConfig.Demotes(b.ID)
@@ -168,8 +168,8 @@ func (t totals) addWrites(p *traffic.PartitionActivity, row *Partition) bool {
 func (t totals) addRead(read traffic.Read, row *Partition) {
 	source := t.broker(read.Broker)
 	source.Out, row.BytesOut, row.Lag = source.Out+math.Round(read.Bytes), row.BytesOut+math.Round(read.Bytes), max(row.Lag, read.Lag)
-	source.readMarks.add(read.Doubt)
-	source.maxReadError += read.MaxError
+	source.consumerTrafficMarks.add(read.Doubt)
+	source.consumerTrafficMargin += read.MaxError
 	row.Marks.add(read.Doubt)
 	if _, listed := t.groupIndexes[read.Group]; !listed {
 		t.groupIndexes[read.Group], t.Groups = len(t.Groups), append(t.Groups, Group{Group: read.Group, Members: []Member{}})

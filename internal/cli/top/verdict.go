@@ -96,6 +96,8 @@ func newVerdict(reason string, command []string, format string, args ...any) Ver
 // clusterReport must cover the whole cluster.
 func (o *observer) findVerdict(a *traffic.Activity, clusterReport *Report) Verdict {
 	for _, b := range clusterReport.Brokers {
+		// Marks are the reasons why the figures of a row are uncertain. The reason UnmeasuredBrokers means that the broker did
+		// not answer.
 		if b.Down || slices.Contains(b.Marks, traffic.UnmeasuredBrokers) {
 			return newVerdict(BrokerUnavailable, o.Options.sluiceCommand("check"),
 				"Broker %d is down or does not answer. To see what that breaks:", b.ID)
@@ -146,6 +148,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 		return newVerdict(Quiet, nil, "There is little traffic%s.", caveat)
 	}
 	broker := clusterReport.Brokers[0]
+	// mean is the average traffic per broker.
 	c, intro := trafficCausesOf(a, broker.ID), fmt.Sprintf("Broker %d has %.1f times the mean", broker.ID, broker.totalBytes()/mean)
 	backlog, group := 0.0, ""
 	if groups := keysByTraffic(c.backlogReads); len(groups) > 0 {
@@ -187,7 +190,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 // suggestRebalance returns a verdict that suggests the cheapest rebalance that would relieve the busiest broker, if there is
 // one. intro is the beginning of the message.
 func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, mean float64, intro string) (_ Verdict, helps bool) {
-	switch op := o.findReliefCached(a, clusterReport, mean); op.Mode {
+	switch op := o.findHelpfulRebalanceCached(a, clusterReport, mean); op.Mode {
 	case placement.Leaders:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--leaders-only", "--dry-run"),
 			"%s. To preview a change of leaders:", intro), true

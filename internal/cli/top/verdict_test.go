@@ -79,7 +79,7 @@ func TestRebalanceIsSuggestedOnlyIfItWouldLowerTheTrafficOfTheBusiestBroker(t *t
 
 const describeReader = "kafka-consumer-groups.sh --bootstrap-server kafka:9092 --describe --group=reader"
 
-func TestReportNamesTheConsumerThatLoadsABrokerByRereadingOldRecords(t *testing.T) {
+func TestConsumerIsIdentifiedWhenItsBacklogOverloadsABroker(t *testing.T) {
 	w := withOrders([][]int32{{0}})
 	w.kafka.Consume("reader", simulated.Group{Topics: orders, Replays: 9e6, CommitsEvery: time.Second})
 	w.expectVerdict(t, top.ConsumerBacklog, "from broker 0 to member reader-1@127.0.0.1.", describeReader)
@@ -95,7 +95,7 @@ func TestNoRebalanceIsSuggestedIfABrokerIsBusyServingAConsumerBacklog(t *testing
 	w.expectVerdict(t, top.ConsumerBacklog, "from broker 0", describeReader)
 }
 
-func TestStalledConsumerGroupIsReportedInsteadOfUnevenTraffic(t *testing.T) {
+func TestStalledConsumerGroupIsTheMainFindingEvenIfTrafficIsUneven(t *testing.T) {
 	const producers = "kafka-transactions.sh --bootstrap-server kafka:9092 describe-producers --topic=orders --partition=0"
 	for name, tc := range map[string]struct {
 		group simulated.Group
@@ -133,7 +133,7 @@ func TestStalledConsumerGroupIsReportedEvenIfNothingIsProduced(t *testing.T) {
 	w.expectVerdict(t, top.StalledGroup, "behind on orders-0", describeReader)
 }
 
-func TestBrokerIsLabeledAsDemotedIfTheUserMayDescribeConfigs(t *testing.T) {
+func TestDemotedBrokerIsLabeledIfItsConfigCanBeRead(t *testing.T) {
 	w := newWorld()
 	if err := w.kafka.MarkDemoted(t.Context(), []int32{2}, true); err != nil {
 		t.Fatal(err)

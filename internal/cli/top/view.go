@@ -37,10 +37,10 @@ type position struct {
 	scope  scope
 	tab    tab
 	filter string
-	// sortKey counts the presses of the key s, which cycles through the sort orders. For a list with n columns, 0 sorts by
+	// sortPresses counts the presses of the key s, which cycles through the sort orders. For a list with n columns, 0 sorts by
 	// traffic, 1 to n sort by that column, and n+1 sorts by name.
-	sortKey int
-	cursor  int
+	sortPresses int
+	cursor      int
 	// followedRow is the row that the cursor stays on when the rows are reordered. It is nil until the user moves the cursor.
 	followedRow *row
 }
@@ -158,7 +158,7 @@ func (v *view) handleKey(key string) {
 	case "shift+tab", "left":
 		switchTo(v.tab - 1)
 	case "s":
-		v.sortKey, v.cursor, v.followedRow = v.sortKey+1, 0, nil
+		v.sortPresses, v.cursor, v.followedRow = v.sortPresses+1, 0, nil
 	case "/":
 		v.isTypingFilter = true
 	case "enter":
@@ -214,7 +214,7 @@ func (v *view) refreshLists() {
 		if v.tab == overviewTab {
 			v.lists[i].columns = v.lists[i].columns[:overviewColumnCount]
 		}
-		v.lists[i] = v.lists[i].matching(v.filter).sortedBy(v.sortKey)
+		v.lists[i] = v.lists[i].matching(v.filter).sortedBy(v.sortPresses)
 	}
 	if v.tab == overviewTab {
 		v.lists = fitLists(v.lists, v.bodyHeight())
@@ -262,11 +262,11 @@ func (l list) matching(filter string) list {
 	return l
 }
 
-// sortedBy sorts the rows as sortKey says (see position.sortKey), and adds an arrow to the heading of the sorted column. For
-// sortKey 0, it changes nothing, because the rows are already sorted by traffic.
-func (l list) sortedBy(sortKey int) list {
+// sortedBy sorts the rows as sortPresses says (see position.sortPresses), and adds an arrow to the heading of the sorted column.
+// For sortPresses 0, it changes nothing, because the rows are already sorted by traffic.
+func (l list) sortedBy(sortPresses int) list {
 	byName := func(a, b row) int { return strings.Compare(a.name, b.name) }
-	switch i := sortKey%(len(l.columns)+2) - 1; {
+	switch i := sortPresses%(len(l.columns)+2) - 1; {
 	case i < 0:
 	case i == len(l.columns):
 		l.title += "▲"

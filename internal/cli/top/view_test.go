@@ -92,7 +92,7 @@ func TestLiveViewAlwaysFitsTheTerminalAndEscapesNames(t *testing.T) {
 	}
 }
 
-func TestGraphsInTheLiveViewShowWhichRowIsBusiest(t *testing.T) {
+func TestLiveViewDrawsTheTallestGraphForTheHighestTraffic(t *testing.T) {
 	v, _ := watching(t, 30, "backfill")
 	for _, keys := range []string{"2", "3", "4", "5", "6"} {
 		screen := v.after(keys)
