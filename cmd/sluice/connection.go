@@ -111,7 +111,7 @@ func checkListenerName(name string, settings security.Config) error {
 	case usesTLS && settings.TLS == nil:
 		return fmt.Errorf(missingSettingFormat+" or %s", name, "TLS", security.ProtocolTLS, security.ProtocolSASLTLS)
 	case strings.HasSuffix(name, security.ProtocolPlain) && settings.TLS != nil:
-		return errors.New("the address asks for no encryption, and --command-config for TLS: correct one of them")
+		return errors.New("the address says PLAINTEXT, but the file of --command-config turns on TLS: correct one of them")
 	}
 	return nil
 }

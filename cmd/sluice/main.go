@@ -65,8 +65,8 @@ func newRootCommand() *cobra.Command {
 		Short: "Makes it safe to change Apache Kafka on Kubernetes",
 		Long: `Sluice makes it safe to change Apache Kafka. It finds mistakes in Strimzi's
 resources before they are applied, shows which brokers are busy, and moves
-replicas to drain, fill or balance brokers. In Kubernetes, its operator does
-this at kubectl apply and when a cluster is scaled.`,
+replicas to drain, fill or balance brokers. In Kubernetes, its operator checks
+resources at kubectl apply, and moves replicas when a cluster is scaled.`,
 		Example: `  sluice validate -R manifests/
   sluice status -A
   sluice check --bootstrap-server kafka:9092

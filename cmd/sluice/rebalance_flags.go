@@ -109,7 +109,7 @@ var mutuallyExclusiveFlags = []struct {
 }{
 	{goalFlags, "a rebalance has one goal, so run them one after the other"},
 	{[]string{"relieve", "disk-limit"}, "both set the limit of disks, so remove --disk-limit"},
-	{[]string{"dry-run", "yes", "stop"}, "a command only shows a plan, runs it, or ends a run, so remove one of them"},
+	{[]string{"dry-run", "yes", "stop"}, "a command can either show a plan, run it, or end a run, so remove one of them"},
 	{[]string{"bootstrap-server", "from-snapshot"}, "a plan is made from a cluster or from a file, so remove one of them"},
 }
 
@@ -132,7 +132,7 @@ var incompatibleFlags = []struct {
 }{
 	{[]string{"throttle", "balance", "disk-limit", "to-brokers"}, []string{"leaders-only", "demote-brokers", "promote-brokers"}, "copies nothing"},
 	{[]string{"topics", "exclude-topics"}, []string{"demote-brokers", "promote-brokers"}, "is for all topics"},
-	{[]string{"traffic"}, []string{"relieve", "remove-disks"}, "only goes by sizes"},
+	{[]string{"traffic"}, []string{"relieve", "remove-disks"}, "plans by disk usage alone"},
 	{[]string{"traffic", "balance"}, []string{"replication-factor"}, "only adds or removes replicas"},
 	{[]string{"window"}, []string{"from-snapshot"}, "uses the rates in its file"},
 }

@@ -57,7 +57,7 @@ func TestRebalanceCanBePlannedOfflineFromASnapshotFile(t *testing.T) {
 		"added brokers and removed disks":  {args: []string{"--add-brokers", "0", "--remove-disks", "1:/a"}, code: 2, want: "does not go with"},
 		"demoted and promoted":             {args: []string{"--promote-brokers", "1", "--demote-brokers", "0"}, code: 2, want: "--demote-brokers does not go with --promote-brokers"},
 		"a throttle for leaders":           {args: []string{"--leaders-only", "--throttle", "5MB"}, code: 2, want: "copies nothing"},
-		"traffic for disks":                {args: []string{"--traffic", "--relieve", "85%"}, code: 2, want: "only goes by sizes"},
+		"traffic for disks":                {args: []string{"--traffic", "--relieve", "85%"}, code: 2, want: "plans by disk usage alone"},
 		"traffic without rates":            {args: []string{"--traffic"}, code: 2, want: "has no bytesIn"},
 		"a window of a snapshot":           {args: []string{"--traffic", "--window", "1m"}, code: 2, want: "uses the rates in its file"},
 		"a higher factor":                  {args: []string{"--topics", "t", "--replication-factor", "2"}, want: "change the replication factor of topic t to 2"},

@@ -31,9 +31,9 @@ func newTopicOnlyCommand() *cobra.Command {
 		GroupID: groupOperator,
 		Long: "Runs only the topic controller, for the KafkaTopics in one namespace. In the Deployment of Strimzi's\n" +
 			"standalone topic operator, replace only the image. The STRIMZI_* variables configure it, and those\n" +
-			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
-			"and this variable overrides those of Strimzi. Serves /healthy, /ready and /metrics at one address.\n" +
-			"Stops on SIGTERM or Ctrl-C.",
+			"without effect are named in the log. Each flag below has an environment variable, shown in brackets.\n" +
+			"A flag overrides that variable, and both override the STRIMZI_* variables.\n" +
+			"Serves /healthy, /ready and /metrics at one address. Stops on SIGTERM or Ctrl-C.",
 		// Users never type this command.
 		Hidden: true,
 		Args:   refusePositionalArgs,
@@ -55,7 +55,7 @@ func newTopicOnlyCommand() *cobra.Command {
 // runTopicOnly runs only the topic controller. It returns when ctx is done and everything has stopped, or after a fatal error.
 func runTopicOnly(ctx context.Context, opts options.TopicOnly, log logr.Logger) error {
 	for _, n := range opts.Notes {
-		log.Info("A variable has another effect than in Strimzi", "variable", n.Variable, "why", n.Text)
+		log.Info("A variable works differently than in Strimzi", "variable", n.Variable, "why", n.Text)
 	}
 	config, err := restConfig(opts.Operator)
 	if err != nil {

@@ -180,7 +180,7 @@ func secondValueAdvice(f *pflag.Flag, first, second string) string {
 	case f.DefValue == "[]":
 		return "separate the values with commas and no spaces, as in " + words.Command("--"+f.Name, strings.TrimSuffix(first, ",")+","+strings.Trim(second, ","))
 	case placeholder == "FILE":
-		return fmt.Sprintf("--%s takes one file: name only one, also where the shell expands a pattern", f.Name)
+		return fmt.Sprintf("--%s takes one file: name only one, and check that no wildcard matches several files", f.Name)
 	}
 	return fmt.Sprintf("--%s takes one value, without spaces", f.Name)
 }

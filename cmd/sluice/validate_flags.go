@@ -95,7 +95,7 @@ func (o *validateOptions) addPaths(paths []string) error {
 	switch {
 	case len(paths) == 0:
 	case len(o.exclude) > 0:
-		return fmt.Errorf("%s may be a file to check, or a match of the pattern of --exclude that the shell has expanded: "+
+		return fmt.Errorf("%s is ambiguous, because the shell may have expanded an unquoted --exclude pattern into it: "+
 			"put the pattern in quotes, and name what to check with -f", words.Quote(paths[0]))
 	case len(o.oldPaths) > 0:
 		return fmt.Errorf("%s may be a new file, or an old one from a pattern that the shell has expanded: "+

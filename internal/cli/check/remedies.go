@@ -232,7 +232,7 @@ func (a advisor) explainUncleanElection(p *Problem) {
 			" is running: if those disks are lost, so are the records."
 	}
 	if len(elections) > 0 {
-		p.LastResort = p.introduceCommands("If those brokers are gone for good, an unclean election lets a replica lead that is out of sync. "+
+		p.LastResort = p.introduceCommands("If those brokers are gone for good, an unclean election makes an out-of-sync replica the leader. "+
 			"It loses every record that this replica lacks, even if the brokers return later", elections...)
 	}
 }

@@ -146,7 +146,7 @@ func (p *page) writeQuorumLosses(outages []health.Outage) {
 	}
 	if len(names) > 0 {
 		p.WriteString("\nThe controller quorum\n")
-		p.Paragraph("  - ", "It would lose its majority without any one of these: "+words.List(names, maxRows)+".")
+		p.Paragraph("  - ", "It would lose its majority if just one of these failed: "+words.List(names, maxRows)+".")
 		p.Paragraph("    ", "Keep at least three controllers running, each in a rack of its own.")
 	}
 }

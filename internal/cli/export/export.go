@@ -87,11 +87,11 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		}
 	}
 	if len(topicsWithoutFactor) > 0 {
-		e.notef("note: spec.replicas is left out for the %s, because the replication factor is uneven or may be changing",
+		e.notef("note: spec.replicas is left out for the %s, because the replication factor differs between partitions or may be changing",
 			words.Named("topic", topicsWithoutFactor, words.Few))
 	}
 	if len(opts.Policies) == 0 && slices.ContainsFunc(manifests, func(m manifest) bool { return m.Spec.Config[effective.RetentionMs] == "" }) {
-		e.notef("note: inherited configs are left out; if the cluster is external and has policies, add --policies to state the values that they limit")
+		e.notef("note: inherited configs are left out; if topic policies apply and the cluster has no Kafka resource, add --policies to also export the inherited configs that the policies limit")
 	}
 	if err := e.write(manifests, out); err != nil {
 		return err

@@ -93,7 +93,7 @@ func (e *exporter) findDifferingDefaults(ctx context.Context, configs []string) 
 		e.notef("note: the inherited values are right only if all brokers have the same defaults, which could not be checked: %s", observed.Reason(err))
 	}
 	if names := slices.Sorted(maps.Keys(e.differingDefaults)); len(names) > 0 {
-		e.notef("note: the brokers have different defaults for %s, so no inherited value is stated: choose one for each topic",
+		e.notef("note: the brokers have different defaults for %s, so no inherited value is written into the manifests: set a value for each topic",
 			words.List(names, words.Few))
 	}
 }

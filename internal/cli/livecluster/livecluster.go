@@ -126,7 +126,7 @@ func newList(kind string) client.ObjectList {
 // Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	if validation.NewObject(kind) == nil {
-		return nil, dataUnavailableError(nil, "kind %s is not one of Sluice's", kind)
+		return nil, dataUnavailableError(nil, "Sluice has no validation rules for the kind %s", kind)
 	}
 	if err := checkNames(namespace); err != nil {
 		return nil, err

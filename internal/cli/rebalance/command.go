@@ -159,7 +159,7 @@ func (c *Command) executeUntilGoalIsMet(ctx context.Context, file planFile, p *p
 		if next == nil {
 			return err
 		}
-		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", words.Count(len(next.Steps), "partition"))
+		c.say("The brokers or log directories to empty still have replicas, which may be new: %s to change.", words.Count(len(next.Steps), "partition"))
 		_ = c.Console.Stream.writePlan(next, false /* resumed */) // a closed output pipe must not stop the rebalance
 		p, isNewPlan = next, true
 	}

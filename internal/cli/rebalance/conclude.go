@@ -36,7 +36,7 @@ func (c *Command) finishOrReplan(ctx context.Context, p *proposal.Proposal) (*pr
 	case result.State == moves.Incomplete && result.Progress.OutOfDate:
 		verdict.Why += "; the cluster changes too fast for a plan: run the same command again when fewer topics are created and deleted"
 	case result.State == moves.Incomplete && verdict.Answer == goal.NotMet && c.mayPlanAgain(p):
-		verdict.Why += "; new replicas keep being created there: cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again"
+		verdict.Why += "; new replicas keep being created in the log directories to empty: cordon those directories (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again"
 	case result.State == moves.Replanning && c.mayPlanAgain(p):
 		s, err := c.observeUnlessOthersMoveReplicas(ctx)
 		if err != nil {
@@ -96,7 +96,7 @@ func (c *Command) reportOutcome(verdict goal.Verdict, p *proposal.Proposal) erro
 		c.warnAboutMetadataLogs(c.Abandon, p.Operation)
 	}
 	if c.demotionConfigErr != nil {
-		verdict.Answer, verdict.Why = goal.NotMet, strings.TrimPrefix(verdict.Why+"; later plans will not know of this change of leadership: "+c.demotionConfigErr.Error(), "; ")
+		verdict.Answer, verdict.Why = goal.NotMet, strings.TrimPrefix(verdict.Why+"; later plans will not know which brokers are demoted, because recording that in Kafka failed: "+c.demotionConfigErr.Error(), "; ")
 	}
 	switch verdict.Answer {
 	case goal.NotMet:
@@ -131,7 +131,7 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 		}
 		// The rebalance is complete, because Kafka reports the target assignment of every step.
 		if len(c.goalToVerify(p).Steps) > 0 {
-			c.sayResult("Kafka shows every step of the plan.")
+			c.sayResult("Kafka confirms that every step of the plan is complete.")
 		}
 	}
 }

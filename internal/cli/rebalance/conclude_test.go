@@ -130,7 +130,7 @@ func TestFullRebalanceSucceedsWithAWarningIfACLsHideATopic(t *testing.T) {
 	w.kafka.Create("payments", [][]int32{{2}}, gb)
 	w.kafka.Hide("payments", true)
 	w.ends(rebalance.Options{Operation: placement.Operation{Mode: placement.Full}, Yes: true}, nil,
-		"Warning: this user may not describe 1 topic (payments)", "Kafka shows every step")
+		"Warning: this user may not describe 1 topic (payments)", "Kafka confirms that every step")
 	if w.on(3) == 0 {
 		t.Error("nothing was moved")
 	}

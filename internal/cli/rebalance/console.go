@@ -284,7 +284,7 @@ func (r *execution) reportExitWithoutCleanup() error {
 		return errStopped
 	}
 	r.resumable = true
-	r.sayResult("Stopped at once: replicas may still be copied, and throttles may be set.")
+	r.sayResult("Stopped at once: Kafka might still be copying replicas, and throttles might still be set.")
 	r.say("Run the same command again to continue, or with --stop to end the copies and to remove the throttles. The plan is in %s.", r.planPath)
 	return errStopped
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-const stepsShow = "Kafka shows every step of the plan."
+const stepsShow = "Kafka confirms that every step of the plan is complete."
 
 func executing(path string) rebalance.Options { return rebalance.Options{Execute: path, Yes: true} }
 

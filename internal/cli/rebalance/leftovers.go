@@ -50,7 +50,7 @@ func (c *Command) removeLeftoverThrottles(ctx context.Context, file planFile) er
 	}
 	c.say("There is no plan in %s. Removing %s.", file.path, &throttles)
 	for _, id := range slices.Sorted(maps.Keys(throttles.Rates)) {
-		c.say("Broker %d had%s.", id, describeRates(throttles.Rates[id]))
+		c.say("Throttle rates of broker %d before the removal:%s.", id, describeRates(throttles.Rates[id]))
 	}
 	if err := throttles.Remove(ctx, c.Kafka, s.Throttles.Rates); err != nil {
 		return err
@@ -60,7 +60,7 @@ func (c *Command) removeLeftoverThrottles(ctx context.Context, file planFile) er
 			return err
 		}
 		if throttles = c.findLeftoverThrottles(s); throttles.None() {
-			c.say("They are removed.")
+			c.say("The throttles are removed.")
 			c.Console.Stream.setMessage("The throttles that were left behind are removed.")
 			return nil
 		}

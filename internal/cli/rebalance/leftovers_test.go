@@ -52,7 +52,7 @@ func TestStopFlagRemovesLeftoverThrottlesEvenIfThePlanFileIsLost(t *testing.T) {
 	w.ends(dry, nil, "left throttles behind: the throttled replicas of topic orders, and the rates of brokers 0,", "--stop")
 	w.throttled(left...)
 
-	w.ends(stop, nil, "leader.replication.throttled.rate=", "They are removed.")
+	w.ends(stop, nil, "leader.replication.throttled.rate=", "The throttles are removed.")
 	w.throttled(standing...)
 	w.hasPlan(false)
 }
@@ -62,7 +62,7 @@ func TestOnlyTheStopFlagRemovesThrottlesLeftByACrashedRebalance(t *testing.T) {
 	w.die(removal(2))
 	w.kafka.Step(time.Hour)
 	w.ends(removal(2), nil, "left throttles behind", emptied)
-	w.ends(stop, nil, "They are removed.")
+	w.ends(stop, nil, "The throttles are removed.")
 	w.throttled()
 }
 
@@ -74,7 +74,7 @@ func TestLeftoverThrottleForLogDirectoryMovesIsRemoved(t *testing.T) {
 	w.die(opts)
 	w.kafka.Step(time.Hour)
 	opts.Stop = true
-	w.ends(opts, nil, "Broker 9 had replica.alter.log.dirs.io.max.bytes.per.second=")
+	w.ends(opts, nil, "broker 9 before the removal: replica.alter.log.dirs.io.max.bytes.per.second=")
 	w.throttled(standing...)
 }
 

@@ -36,10 +36,10 @@ func metadataLogWarning(broker int32, config observed.Config, emptiedDirs []stri
 	if roles == "" || !slices.Contains(emptiedDirs, dir) {
 		return ""
 	}
-	advice := "Stop the broker and set metadata.log.dir to another disk before you remove this one"
+	advice := "Stop the broker and set metadata.log.dir to another disk before you remove the emptied disk"
 	if strings.Contains(roles, "controller") {
 		advice = "This node is a controller, so wiping the disk destroys a copy of the cluster's metadata. " +
-			"Stop the node, copy __cluster_metadata-0 to another disk and set metadata.log.dir to it before you remove this one"
+			"Stop the node, copy __cluster_metadata-0 to another disk and set metadata.log.dir to it before you remove the emptied disk"
 	}
 	return fmt.Sprintf("%s of broker %d also holds the metadata log, which no rebalance moves. %s", dir, broker, advice)
 }

@@ -97,7 +97,7 @@ func printKafkaFormat(p *proposal.Proposal, console Console) error {
 		console.say("Kafka's format has no elections: if another tool runs this plan, elect the preferred leaders afterwards.")
 	}
 	if brokers, _ := demotionChange(p.Operation); len(brokers) > 0 {
-		console.say("Kafka's format does not say which brokers are demoted: later plans only learn that if you run this command, or its -o json.")
+		console.say("Kafka's format does not say which brokers are demoted: to record that for later plans, run this command without --dry-run, or save the plan with -o json and run it with --execute.")
 	}
 	if len(p.Replaces) > 0 {
 		console.say("Kafka's format has no cancellations: if another tool runs this plan, first cancel the reassignments that it replaces.")

@@ -136,7 +136,7 @@ func (c *Command) explainOtherReassignments(others []*observed.Partition, regist
 	if isResuming {
 		firstSteps += "end the interrupted rebalance with --stop, and "
 	}
-	return fmt.Errorf("replicas are already being moved (%s), and the reassignment of %s cannot end without %s: start what is down, or %scancel the reassignment and move all replicas off %s with:\n  %s",
+	return fmt.Errorf("replicas are already being moved (%s), and the reassignment of %s cannot end without %s: start the brokers that are down, or %scancel the reassignment and move all replicas off %s with:\n  %s",
 		evidence, words.Named("partition", stuck, words.Few), words.Brokers(downBrokers, words.All),
 		firstSteps, words.Brokers(brokersToRemove, words.All),
 		words.Command(slices.Concat(c.Options.Invocation, []string{"--remove-brokers", words.Join(brokersToRemove, ",")})...))
@@ -165,7 +165,7 @@ func (c *Command) refuseOtherLogDirMoves(ctx context.Context, registration obser
 
 func alreadyMovingError(evidence string) error {
 	return fmt.Errorf("replicas are already being moved (%s): "+
-		"wait until that is done; if a `sluice rebalance` was interrupted elsewhere, give the file of its plan with --plan", evidence)
+		"wait until that is done; if a `sluice rebalance` was interrupted elsewhere, pass its plan file to --plan", evidence)
 }
 
 // hasAssignmentChanged reports whether the replica list of any partition differs between two snapshots.

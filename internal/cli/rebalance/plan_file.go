@@ -54,7 +54,7 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	case err == nil:
 	case kind == proposal.PlanFile: // the output of --dry-run -o json, which belongs to --execute
 		return nil, fmt.Errorf("--plan names the file in which a rebalance is stored while it runs; to run the plan in this file, "+
-			"remove the flags that say what to plan, and replace --plan by %s", words.Command("--execute", f.path))
+			"remove planning flags such as --remove-brokers and --topics, and replace --plan by %s", words.Command("--execute", f.path))
 	case kind == proposal.StoredPlanFile: // the right kind of file, but it cannot be decoded
 		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%w; remove the file if it is not the plan of an interrupted rebalance", err))
 	default:
@@ -97,7 +97,7 @@ func (f *planFile) explainWriteError(err error) error {
 	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), writableFolderAdvice)
 }
 
-// unlock unlocks the plan file. If deleteFile is true, because the rebalance is over, it also deletes the file.
+// unlock releases the lock on the plan file. If deleteFile is true, because the rebalance is over, it also deletes the file.
 func (f *planFile) unlock(deleteFile bool) error {
 	if f.lockedFile == nil {
 		return nil

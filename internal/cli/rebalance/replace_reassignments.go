@@ -65,7 +65,7 @@ func (c *Command) cancelReplacedReassignments(ctx context.Context, before *propo
 			break
 		}
 		if !c.pause(c.Abandon, max(result.Again, minRetryDelay)) {
-			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles may be set. Run the same command again.")
+			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles might still be set. Run the same command again.")
 			return errStopped
 		}
 	}
@@ -104,6 +104,6 @@ func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.St
 			return nil, ErrIncomplete
 		}
 	}
-	c.sayResult("Stopped before any replica was moved. Run the same command again for the rest.")
+	c.sayResult("Stopped before any replica was moved. Run the same command again to move the replicas.")
 	return nil, errStopped
 }

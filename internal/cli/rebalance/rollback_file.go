@@ -65,7 +65,7 @@ func (f *rollbackFile) read() ([]proposal.Target, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s rolls this rebalance back, but cannot be read: %w; repair or rename it, then run the same command again", words.Printable(f.path()), err)
+		return nil, fmt.Errorf("the rollback file %s cannot be read: %w; repair or rename it, then run the same command again", words.Printable(f.path()), err)
 	}
 	return content.Targets, nil
 }

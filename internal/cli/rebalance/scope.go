@@ -51,7 +51,7 @@ func ParseTopics(flag string, values []string) ([]string, error) {
 			return nil, fmt.Errorf("%s has an empty entry: name a topic there, or remove it", flag)
 		}
 		if shellPattern.MatchString(entry) {
-			return nil, fmt.Errorf("%s: %s is a pattern of the shell: write a regular expression, such as %s",
+			return nil, fmt.Errorf("%s: %s is a shell glob: write a regular expression, such as %s",
 				flag, words.Quote(entry), words.Quote(strings.NewReplacer(".*", ".*", "*", ".*").Replace(entry)))
 		}
 	}
@@ -102,7 +102,7 @@ func refuseContradictions(op *placement.Operation) error {
 			return fmt.Errorf("%s places replicas on broker %d: remove it from --exclude-brokers", flag, id)
 		}
 		if scope.ExcludesBroker(id) {
-			return fmt.Errorf("%s places replicas on broker %d: add it to --to-brokers, or remove that flag", flag, id)
+			return fmt.Errorf("%s places replicas on broker %d: add it to --to-brokers, or remove --to-brokers", flag, id)
 		}
 	}
 	return nil

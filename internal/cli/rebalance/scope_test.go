@@ -88,7 +88,7 @@ func TestExcludedBrokerGetsNoReplicasEvenAfterReplanning(t *testing.T) {
 		w.duringEveryWait = nil
 		w.create("late", 9)
 	}
-	w.ends(w.scoped(removal(1), placement.Scope{ExcludedBrokers: []int32{3}}), nil, "have been created there meanwhile", "No replica is left")
+	w.ends(w.scoped(removal(1), placement.Scope{ExcludedBrokers: []int32{3}}), nil, "still have replicas, which may be new", "No replica is left")
 	w.atRest()
 	if w.on(1)+w.on(3) > 0 {
 		t.Errorf("broker 1 has %d replicas, and broker 3 has %d", w.on(1), w.on(3))

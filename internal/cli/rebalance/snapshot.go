@@ -37,10 +37,10 @@ func PlanOffline(path string, opts Options, console Console) error {
 		return err
 	}
 	if userPlan != nil && len(userPlan.Shrinks(s)) > 0 {
-		console.say("Partitions get fewer replicas. A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
+		console.say("The plan lowers the replication factor of some partitions. A snapshot does not have min.insync.replicas, which is therefore checked only when the plan runs.")
 	}
 	if opts.ReplicationFactor > 0 {
-		console.say("A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
+		console.say("A snapshot does not have min.insync.replicas, which is therefore checked only when the plan runs.")
 	}
 	console.Stream.setSuccessOutcome(outcomePlanned)
 	return errors.Join(printPlan(p, opts, console), checkPlanIsComplete(p))

@@ -140,7 +140,7 @@ func (s *Stream) End(err error) {
 		r.Outcome = cmp.Or(r.Outcome, outcomeComplete)
 		r.Message = cmp.Or(r.Message, "Nothing had to move.")
 	case errors.Is(err, errStopped):
-		r.Outcome, r.ExitCode, r.Message = outcomeStopped, 1, cmp.Or(r.Message, "It was stopped.")
+		r.Outcome, r.ExitCode, r.Message = outcomeStopped, 1, cmp.Or(r.Message, "The rebalance was stopped.")
 	case errors.Is(err, ErrIncomplete):
 		r.Outcome, r.ExitCode = outcomeIncomplete, 1
 		r.Message = cmp.Or(r.Message, "The plan cannot do everything that was asked for. Nothing was moved.")

@@ -116,7 +116,7 @@ func (c *cluster) addFeatures(r *Cluster) {
 		case !f.isRequested || c.noOperator:
 		case c.lacksController(f.controller):
 			r.Warnings = append(r.Warnings, Item{Reason: "ControllerDisabled", Message: fmt.Sprintf(
-				"The Kafka asks Sluice for %s, but the controller %s does not run for this namespace. Enable it in the values of the chart", f.name, f.controller)})
+				"The Kafka turns on Sluice's %s feature, but the controller %s does not run for this namespace. Enable it in the values of the chart", f.name, f.controller)})
 		default:
 			r.Features = append(r.Features, f.name)
 		}

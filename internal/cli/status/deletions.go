@@ -53,7 +53,7 @@ func (c *cluster) deletionItem(kind string, o metav1.Object) Item {
 	item.Message += ", and waits for the " + words.Named("finalizer", finalizers, words.Few)
 	// A finalizer that Sluice does not know belongs to another controller, so help the user to find that controller.
 	if i := slices.IndexFunc(finalizers, func(name string) bool { return finalizerExplanations[name] == "" }); i >= 0 {
-		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. The managed fields name it:", finalizers[i]),
+		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. To find its name in metadata.managedFields:", finalizers[i]),
 			"get", strings.ToLower(kind), o.GetName(), "-o", "yaml", "--show-managed-fields")}
 	} else {
 		item.Next = []Step{{Advice: finalizerExplanations[finalizers[0]]}}

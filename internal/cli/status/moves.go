@@ -132,7 +132,7 @@ func (c *cluster) addDemotionAndLeaderBalancing(r *Cluster) {
 
 func unreadableConfigMapItem(configMap string, err error) Item {
 	return Item{Reason: kafkarebalance.ReasonRecordUnreadable, Object: "ConfigMap/" + configMap, Message: err.Error(),
-		Next: []Step{{Advice: "Use the version of Sluice that wrote it, or correct the value."}}}
+		Next: []Step{{Advice: "Use the version of Sluice that wrote the ConfigMap. If it was edited by hand, undo that edit."}}}
 }
 
 // stepsToResumeMoves returns the command that removes the pause annotation from the Kafka. It returns nil if b, the reason why
@@ -149,7 +149,7 @@ func (c *cluster) stepsToResumeMoves(b moves.Blocker) []Step {
 func (c *cluster) stepsToCancelScaleDown() (steps []Step) {
 	for _, p := range c.Pools {
 		if size := int64(len(p.Status.NodeIDs)); ptr.Deref(p.Spec.Replicas, size) < size {
-			steps = append(steps, c.step("Sluice tries again by itself. To keep the brokers instead:", "scale", "kafkanodepool", p.Name, fmt.Sprint("--replicas=", size)))
+			steps = append(steps, c.step("Sluice keeps trying to empty the brokers. To keep the brokers instead:", "scale", "kafkanodepool", p.Name, fmt.Sprint("--replicas=", size)))
 		}
 	}
 	return steps

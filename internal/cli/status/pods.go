@@ -175,5 +175,5 @@ func (c *cluster) stepsToInspectPod() []Step {
 			return []Step{c.step("Read the log of the container that ended:", "logs", "", pod.Name, "-c", container.Name, "--previous", "--tail=20")}
 		}
 	}
-	return []Step{c.step("If this lasts, read the Events of the pod:", "describe", "pod", pod.Name)}
+	return []Step{c.step("If the problem persists, read the Events of the pod:", "describe", "pod", pod.Name)}
 }

@@ -167,7 +167,7 @@ func (in *input) report() *Report {
 	case in.foundAllOperators:
 		r.Notes = append(r.Notes, Item{Reason: "NotInstalled", Message: "No Sluice operator is installed for " + describeScope(in.Namespace)})
 	case in.forbiddenNamespace != "":
-		r.Notes = append(r.Notes, Item{Reason: "OperatorNotFound", Message: "You may not look for the operator in namespace " + in.forbiddenNamespace,
+		r.Notes = append(r.Notes, Item{Reason: "OperatorNotFound", Message: "You lack the permission to look for the operator in namespace " + in.forbiddenNamespace,
 			Next: []Step{{Advice: "Ask an administrator for the Role sluice-status in docs/guides/status.md, which allows reading Deployments and Leases in the namespace of the operator."}}})
 	default:
 		r.Notes = append(r.Notes, Item{Reason: "OperatorNotFound", Message: "The operator was not found. You can name its namespace with --operator-namespace"})

@@ -89,7 +89,7 @@ func (c *cluster) stepsForFailedTopic(t *apiv1.KafkaTopic, reason string) []Step
 	case apiv1.ReasonKafkaError:
 		return []Step{c.step("Compare its spec with Kafka's answer:", "describe", "kafkatopic", t.Name)}
 	case apiv1.ReasonNotSupported, apiv1.ReasonInvalidConfig, apiv1.ReasonConfigHeldBack, apiv1.ReasonInternalError, apiv1.ReasonKafkaNotFound:
-		return []Step{c.step("Correct its manifest, or the resource itself:", "edit", "kafkatopic", t.Name)}
+		return []Step{c.step("Correct its manifest, or edit the KafkaTopic directly:", "edit", "kafkatopic", t.Name)}
 	}
 	return nil
 }

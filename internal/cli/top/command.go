@@ -63,7 +63,7 @@ func (o Options) Validate() error {
 }
 
 // ErrStopped means that the context was canceled before the sampling window was over.
-var ErrStopped = errors.New("stopped before the window was over: a shorter one, such as --window 10s, answers sooner")
+var ErrStopped = errors.New("stopped before the window was over: for a faster result, choose a shorter window, such as --window 10s")
 
 // Kafka is the part of the Kafka client that the command needs. All of its methods are read-only.
 type Kafka interface {

@@ -141,7 +141,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 	mean, caveat := 0.0, ""
 	for _, b := range clusterReport.Brokers {
 		if mean += b.totalBytes() / float64(len(clusterReport.Brokers)); len(b.Marks) > 0 {
-			caveat = ", but the rows marked with ? may have more"
+			caveat = ", but the rows marked with ? may have more traffic than shown"
 		}
 	}
 	if len(clusterReport.Brokers) == 0 || clusterReport.Brokers[0].totalBytes() < quietRate {
@@ -196,7 +196,7 @@ func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, 
 			"%s. To preview a change of leaders:", intro), true
 	case placement.PromoteBrokers:
 		return newVerdict(DemotedBroker, o.Options.sluiceCommand("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
-			"%s because of the demotion of %s. If the demotion is no longer needed, preview its end:", intro, words.Brokers(op.Brokers, words.Few)), true
+			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:", intro, words.Brokers(op.Brokers, words.Few)), true
 	case placement.Full:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--dry-run"),
 			"%s, and a change of leaders is not enough. To preview a rebalance:", intro), true
