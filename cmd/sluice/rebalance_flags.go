@@ -95,7 +95,7 @@ func (o *rebalanceOptions) parseFlags(cmd *cobra.Command) error {
 		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
 			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
 	}
-	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlags(flags), refuseIncompatible(flags, o)); err != nil {
+	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlagsWithExecute(flags), refuseIncompatible(flags, o)); err != nil {
 		return err
 	}
 	// parseValues relies on the checks above, so it cannot join them: cmp.Or evaluates all of its arguments.
@@ -109,7 +109,7 @@ var mutuallyExclusiveFlags = []struct {
 }{
 	{goalFlags, "a rebalance has one goal, so run them one after the other"},
 	{[]string{"relieve", "disk-limit"}, "both set the limit of disks, so remove --disk-limit"},
-	{[]string{"dry-run", "yes", "stop"}, "a command only shows a plan, runs it, or ends a run, so remove one of them"},
+	{[]string{"dry-run", "yes", "stop"}, "a command can either show a plan, run it, or end a run, so remove one of them"},
 	{[]string{"bootstrap-server", "from-snapshot"}, "a plan is made from a cluster or from a file, so remove one of them"},
 }
 
@@ -132,7 +132,7 @@ var incompatibleFlags = []struct {
 }{
 	{[]string{"throttle", "balance", "disk-limit", "to-brokers"}, []string{"leaders-only", "demote-brokers", "promote-brokers"}, "copies nothing"},
 	{[]string{"topics", "exclude-topics"}, []string{"demote-brokers", "promote-brokers"}, "is for all topics"},
-	{[]string{"traffic"}, []string{"relieve", "remove-disks"}, "only goes by sizes"},
+	{[]string{"traffic"}, []string{"relieve", "remove-disks"}, "plans by disk usage alone"},
 	{[]string{"traffic", "balance"}, []string{"replication-factor"}, "only adds or removes replicas"},
 	{[]string{"window"}, []string{"from-snapshot"}, "uses the rates in its file"},
 }
@@ -185,6 +185,7 @@ func (o *rebalanceOptions) setMode() {
 		o.Operation.Mode, o.Operation.Brokers = placement.AddBrokers, o.addBrokers
 	case len(o.removeDisks) > 0:
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
+	// --relieve frees space on the disks that are fuller than the given percentage.
 	case o.relievePercent != "":
 		o.Operation.Mode = placement.Relieve
 	case o.replicationFactor != "":

@@ -76,12 +76,12 @@ const (
 var Formats = []string{FormatTable, FormatJSON, FormatJSONL, FormatKafka}
 
 // printPlan prints a plan in the chosen format. With FormatJSONL and FormatKafka, the standard output is meant for a program, so
-// show also prints the table for the user on the standard error.
+// printPlan also prints the table for the user on the standard error.
 func printPlan(p *proposal.Proposal, opts Options, console Console) error {
 	switch opts.Output {
 	case FormatJSONL:
 		_ = p.Write(console.Err, expectedCopyRate(opts)) // write errors on the standard error are ignored
-		return console.Stream.writePlan(p, false)
+		return console.Stream.writePlan(p, false /* resumed */)
 	case FormatKafka:
 		_ = p.Write(console.Err, expectedCopyRate(opts))
 		return printKafkaFormat(p, console)
@@ -97,7 +97,7 @@ func printKafkaFormat(p *proposal.Proposal, console Console) error {
 		console.say("Kafka's format has no elections: if another tool runs this plan, elect the preferred leaders afterwards.")
 	}
 	if brokers, _ := demotionChange(p.Operation); len(brokers) > 0 {
-		console.say("Kafka's format does not say which brokers are demoted: later plans only learn that if you run this command, or its -o json.")
+		console.say("Kafka's format does not say which brokers are demoted: to record that for later plans, run this command without --dry-run, or save the plan with -o json and run it with --execute.")
 	}
 	if len(p.Replaces) > 0 {
 		console.say("Kafka's format has no cancellations: if another tool runs this plan, first cancel the reassignments that it replaces.")

@@ -34,7 +34,7 @@ func (w *world) brokersOf(topic string) (ids []int32) {
 	return slices.Compact(ids)
 }
 
-func TestSetScopeSortsAndDeduplicatesTopicsAndBrokers(t *testing.T) {
+func TestTopicAndBrokerFiltersAreSortedAndDeduplicated(t *testing.T) {
 	op := placement.Operation{Mode: placement.Full}
 	err := rebalance.SetScope(&op, placement.Scope{Topics: []string{"c, a{1,2}", "b\r\nc\r\n"}, Brokers: []int32{2, 1, 2}})
 	want := placement.Operation{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"a{1,2}", "b", "c"}, Brokers: []int32{1, 2}}}
@@ -88,7 +88,7 @@ func TestExcludedBrokerGetsNoReplicasEvenAfterReplanning(t *testing.T) {
 		w.duringEveryWait = nil
 		w.create("late", 9)
 	}
-	w.ends(w.scoped(removal(1), placement.Scope{ExcludedBrokers: []int32{3}}), nil, "have been created there meanwhile", "No replica is left")
+	w.ends(w.scoped(removal(1), placement.Scope{ExcludedBrokers: []int32{3}}), nil, "still have replicas, which may be new", "No replica is left")
 	w.atRest()
 	if w.on(1)+w.on(3) > 0 {
 		t.Errorf("broker 1 has %d replicas, and broker 3 has %d", w.on(1), w.on(3))

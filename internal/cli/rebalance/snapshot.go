@@ -28,19 +28,19 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if opts.Traffic && !s.HasTraffic() {
 		return errors.New("--traffic: the snapshot has no bytesIn or bytesOut; write one with --traffic --snapshot, or remove the flag")
 	}
-	given, err := readUserPlan(opts, console)
+	userPlan, err := readUserPlan(opts, console)
 	if err != nil {
 		return err
 	}
-	p, err := makeProposal(s, opts, given, nil)
+	p, err := makeProposal(s, opts, userPlan, nil)
 	if err != nil {
 		return err
 	}
-	if given != nil && len(given.Shrinks(s)) > 0 {
-		console.say("Partitions get fewer replicas. A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
+	if userPlan != nil && len(userPlan.Shrinks(s)) > 0 {
+		console.say("The plan lowers the replication factor of some partitions. A snapshot does not have min.insync.replicas, which is therefore checked only when the plan runs.")
 	}
 	if opts.ReplicationFactor > 0 {
-		console.say("A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
+		console.say("A snapshot does not have min.insync.replicas, which is therefore checked only when the plan runs.")
 	}
 	console.Stream.setSuccessOutcome(outcomePlanned)
 	return errors.Join(printPlan(p, opts, console), checkPlanIsComplete(p))

@@ -101,9 +101,9 @@ func withProgress(item Item, data map[string]string) Item {
 	return item
 }
 
-// addLeaders adds to the report the state of broker demotions, which move all leaders off a broker, and of automatic leader
-// balancing. The operator records both in a ConfigMap.
-func (c *cluster) addLeaders(r *Cluster) {
+// addDemotionAndLeaderBalancing adds to the report the state of broker demotions, which move all leaders off a broker, and of
+// automatic leader balancing. The operator records both in a ConfigMap.
+func (c *cluster) addDemotionAndLeaderBalancing(r *Cluster) {
 	name := leadership.ConfigMapName(c.name)
 	record, err := leadership.ParseRecord(c.configMapData(name))
 	if err != nil {
@@ -118,6 +118,7 @@ func (c *cluster) addLeaders(r *Cluster) {
 		case leadership.ChangingLeaders:
 			r.Moving = append(r.Moving, item)
 		case leadership.Waiting, leadership.Incomplete, leadership.Uneven:
+			// Ask what keeps Sluice from changing leaders, such as a pause annotation. The check for demotions serves both items.
 			item.Next = c.stepsToResumeMoves(c.Blocker(moves.Demotion))
 			r.Waiting = append(r.Waiting, item)
 		case leadership.Demoted:
@@ -131,7 +132,7 @@ func (c *cluster) addLeaders(r *Cluster) {
 
 func unreadableConfigMapItem(configMap string, err error) Item {
 	return Item{Reason: kafkarebalance.ReasonRecordUnreadable, Object: "ConfigMap/" + configMap, Message: err.Error(),
-		Next: []Step{{Advice: "Use the version of Sluice that wrote it, or correct the value."}}}
+		Next: []Step{{Advice: "Use the version of Sluice that wrote the ConfigMap. If it was edited by hand, undo that edit."}}}
 }
 
 // stepsToResumeMoves returns the command that removes the pause annotation from the Kafka. It returns nil if b, the reason why
@@ -148,7 +149,7 @@ func (c *cluster) stepsToResumeMoves(b moves.Blocker) []Step {
 func (c *cluster) stepsToCancelScaleDown() (steps []Step) {
 	for _, p := range c.Pools {
 		if size := int64(len(p.Status.NodeIDs)); ptr.Deref(p.Spec.Replicas, size) < size {
-			steps = append(steps, c.step("Sluice tries again by itself. To keep the brokers instead:", "scale", "kafkanodepool", p.Name, fmt.Sprint("--replicas=", size)))
+			steps = append(steps, c.step("Sluice keeps trying to empty the brokers. To keep the brokers instead:", "scale", "kafkanodepool", p.Name, fmt.Sprint("--replicas=", size)))
 		}
 	}
 	return steps

@@ -96,6 +96,8 @@ func newVerdict(reason string, command []string, format string, args ...any) Ver
 // clusterReport must cover the whole cluster.
 func (o *observer) findVerdict(a *traffic.Activity, clusterReport *Report) Verdict {
 	for _, b := range clusterReport.Brokers {
+		// Marks are the reasons why the figures of a row are uncertain. The reason UnmeasuredBrokers means that the broker did
+		// not answer.
 		if b.Down || slices.Contains(b.Marks, traffic.UnmeasuredBrokers) {
 			return newVerdict(BrokerUnavailable, o.Options.sluiceCommand("check"),
 				"Broker %d is down or does not answer. To see what that breaks:", b.ID)
@@ -139,13 +141,14 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 	mean, caveat := 0.0, ""
 	for _, b := range clusterReport.Brokers {
 		if mean += b.totalBytes() / float64(len(clusterReport.Brokers)); len(b.Marks) > 0 {
-			caveat = ", but the rows marked with ? may have more"
+			caveat = ", but the rows marked with ? may have more traffic than shown"
 		}
 	}
 	if len(clusterReport.Brokers) == 0 || clusterReport.Brokers[0].totalBytes() < quietRate {
 		return newVerdict(Quiet, nil, "There is little traffic%s.", caveat)
 	}
 	broker := clusterReport.Brokers[0]
+	// mean is the average traffic per broker.
 	c, intro := trafficCausesOf(a, broker.ID), fmt.Sprintf("Broker %d has %.1f times the mean", broker.ID, broker.totalBytes()/mean)
 	backlog, group := 0.0, ""
 	if groups := keysByTraffic(c.backlogReads); len(groups) > 0 {
@@ -187,13 +190,13 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 // suggestRebalance returns a verdict that suggests the cheapest rebalance that would relieve the busiest broker, if there is
 // one. intro is the beginning of the message.
 func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, mean float64, intro string) (_ Verdict, helps bool) {
-	switch op := o.findReliefCached(a, clusterReport, mean); op.Mode {
+	switch op := o.findHelpfulRebalanceCached(a, clusterReport, mean); op.Mode {
 	case placement.Leaders:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--leaders-only", "--dry-run"),
 			"%s. To preview a change of leaders:", intro), true
 	case placement.PromoteBrokers:
 		return newVerdict(DemotedBroker, o.Options.sluiceCommand("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
-			"%s because of the demotion of %s. If the demotion is no longer needed, preview its end:", intro, words.Brokers(op.Brokers, words.Few)), true
+			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:", intro, words.Brokers(op.Brokers, words.Few)), true
 	case placement.Full:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--dry-run"),
 			"%s, and a change of leaders is not enough. To preview a rebalance:", intro), true
