@@ -28,8 +28,8 @@ func Of(k *apiv1.Kafka) Listeners {
 		annotatedName: k.Annotations[apiv1.AnnotationTopicsListener], secretName: k.Annotations[apiv1.AnnotationTopicsCredentials],
 		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
 	}
-	// If Sluice runs the cluster (HandedOver), some listeners are tried last, because they are meant for other clients. These
-	// are the external listeners, and the listeners with custom addresses or a custom certificate.
+	// If Sluice runs the cluster, some listeners are tried last, because they are meant for other clients. These are the
+	// external listeners, and the listeners with custom addresses or a custom certificate.
 	var leastPreferred []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
 		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
@@ -104,8 +104,10 @@ func (l Listeners) suitableListeners(login *Login) ([]Listener, *Problem) {
 		return candidates, problem
 	}
 	firstEligible, credentials := candidates[0], *cmp.Or(login, &Login{})
+	// Drop a listener if it requires something that the credentials lack. Unless the user has chosen the listener, also drop
+	// it if the credentials use TLS or SASL and the listener does not.
 	candidates = slices.DeleteFunc(candidates, func(c Listener) bool {
-		return !c.isSatisfiedBy(credentials) || l.annotatedName == "" && !c.supportsHandshakesOf(credentials)
+		return !c.isSatisfiedBy(credentials) || l.annotatedName == "" && !c.supportsTLSAndSASLUsedBy(credentials)
 	})
 	if len(candidates) == 0 {
 		return nil, l.credentialsProblem(firstEligible, credentials)

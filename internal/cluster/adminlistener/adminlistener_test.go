@@ -99,7 +99,7 @@ func TestChoosePicksAListenerThatAcceptsTheCredentials(t *testing.T) {
 	}
 }
 
-func TestChooseReportsNoAddressIfTheKafkaStatusLacksTheSuitableListener(t *testing.T) {
+func TestNoListenerIsChosenWhileTheMatchingListenerHasNoAddress(t *testing.T) {
 	t.Parallel()
 	k := kafkaWith("mtls scram")
 	k.Annotations[apiv1.AnnotationTopicsCredentials] = "sluice"

@@ -96,9 +96,9 @@ func (l Listener) isSatisfiedBy(login Login) bool {
 	return !l.requiresSASL || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
 }
 
-// supportsHandshakesOf reports whether the listener supports every handshake that a client with these credentials starts. A
-// broker closes the connection after an unexpected TLS or SASL handshake.
-func (l Listener) supportsHandshakesOf(login Login) bool {
+// supportsTLSAndSASLUsedBy reports whether the listener has TLS if the credentials use TLS, and SASL if they use SASL. A broker
+// closes the connection after an unexpected TLS or SASL handshake.
+func (l Listener) supportsTLSAndSASLUsedBy(login Login) bool {
 	return (l.TLS || !login.TLS) && (l.requiresSASL || login.Mechanism == "")
 }
 

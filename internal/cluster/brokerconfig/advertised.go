@@ -115,12 +115,12 @@ func (e Endpoint) ListenerPort() int64 {
 }
 
 // Endpoints returns the advertised listeners in a node's configs.
-func Endpoints(options map[string]string) []Endpoint {
+func Endpoints(configs map[string]string) []Endpoint {
 	var endpoints []Endpoint
-	for l := range strings.SplitSeq(options[AdvertisedListeners], ",") {
+	for l := range strings.SplitSeq(configs[AdvertisedListeners], ",") {
 		name, address, _ := strings.Cut(l, "://")
 		if host, port, err := net.SplitHostPort(address); err == nil {
-			_, file := path.Split(options[listenerPrefix(name)+"ssl.keystore.location"])
+			_, file := path.Split(configs[listenerPrefix(name)+"ssl.keystore.location"])
 			endpoints = append(endpoints, Endpoint{name, host, port, file})
 		}
 	}

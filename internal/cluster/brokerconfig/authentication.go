@@ -43,10 +43,12 @@ func isAuthenticationSupported(l apiv1.KafkaListener) bool {
 // configs.
 func (in Input) renderUserListener(l apiv1.KafkaListener) (listener, map[string]string) {
 	rendered := listener{in.listenerName(l), l.Port, "PLAINTEXT"}
-	options := map[string]string{}
+	configs := map[string]string{}
 	authentication := AuthenticationType(l)
 	if l.TLS {
 		rendered.protocol = "SSL"
+		// The listener presents the node's certificate from the cluster CA by default. A certificate from the user's
+		// cert-manager issuer takes precedence, and the listener's brokerCertChainAndKey takes precedence over both.
 		certificateFile, clientAuth := FileNode, "none"
 		if issuer, _ := IssuerOf(in.Kafka); issuer != nil {
 			certificateFile = FileListeners
@@ -57,21 +59,21 @@ func (in Input) renderUserListener(l apiv1.KafkaListener) (listener, map[string]
 		if authentication == AuthenticationTLS {
 			clientAuth = "required"
 		}
-		options = tlsOptions(rendered.name, certificateFile, FileClientsCA, clientAuth)
+		configs = tlsConfigs(rendered.name, certificateFile, FileClientsCA, clientAuth)
 	}
 	if authentication == AuthenticationScram {
 		rendered.protocol = "SASL_" + rendered.protocol
-		maps.Copy(options, withListenerPrefix(rendered.name, map[string]string{
+		maps.Copy(configs, withListenerPrefix(rendered.name, map[string]string{
 			"sasl.enabled.mechanisms":        "SCRAM-SHA-512",
 			"scram-sha-512.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;",
 		}))
 	}
-	return rendered, options
+	return rendered, configs
 }
 
-// tlsOptions returns the TLS configs of the listener with the given name. certificateFile and trustedCAsFile are the names of
+// tlsConfigs returns the TLS configs of the listener with the given name. certificateFile and trustedCAsFile are the names of
 // files in TLSDir. clientAuth is the value of ssl.client.auth: required or none.
-func tlsOptions(name, certificateFile, trustedCAsFile, clientAuth string) map[string]string {
+func tlsConfigs(name, certificateFile, trustedCAsFile, clientAuth string) map[string]string {
 	return withListenerPrefix(name, map[string]string{
 		"ssl.client.auth":          clientAuth,
 		"ssl.engine.factory.class": EngineFactory,
@@ -83,11 +85,11 @@ func tlsOptions(name, certificateFile, trustedCAsFile, clientAuth string) map[st
 }
 
 // withListenerPrefix adds the prefix of a listener, "listener.name.<name>.", to the name of each config.
-func withListenerPrefix(listenerName string, options map[string]string) map[string]string {
+func withListenerPrefix(listenerName string, configs map[string]string) map[string]string {
 	prefix := listenerPrefix(listenerName)
-	prefixedOptions := make(map[string]string, len(options))
-	for option, value := range options {
-		prefixedOptions[prefix+option] = value
+	prefixed := make(map[string]string, len(configs))
+	for name, value := range configs {
+		prefixed[prefix+name] = value
 	}
-	return prefixedOptions
+	return prefixed
 }

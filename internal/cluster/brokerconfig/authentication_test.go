@@ -14,7 +14,7 @@ import (
 func raw(text string) *apiextensionsv1.JSON { return &apiextensionsv1.JSON{Raw: []byte(text)} }
 
 // Without its authentication or encryption, a listener would let everybody in.
-func TestListenerWithUnsupportedAuthenticationStaysClosed(t *testing.T) {
+func TestListenerIsNotConfiguredIfItsAuthenticationIsUnsupported(t *testing.T) {
 	t.Parallel()
 	listener := func(tls bool, authentication string) apiv1.KafkaListener {
 		l := apiv1.KafkaListener{Name: "open", Port: 9094, Type: apiv1.ListenerInternal, TLS: tls}

@@ -18,12 +18,12 @@ type Authorization struct {
 	SuperUsers []string `json:"superUsers"`
 }
 
-// AuthorizationOf decodes a Kafka's spec.kafka.authorization, and skips values that cannot be decoded. So an invalid list of
-// super users does not turn authorization off.
+// AuthorizationOf decodes a Kafka's spec.kafka.authorization. The CRD's schema normally rejects invalid values. If one gets
+// through, only that value is skipped, so that an invalid list of super users does not turn authorization off.
 func AuthorizationOf(k *apiv1.Kafka) Authorization {
 	var a Authorization
 	if raw := k.Spec.Kafka.Authorization; raw != nil {
-		_ = json.Unmarshal(raw.Raw, &a) // the CRD's schema rejects invalid values
+		_ = json.Unmarshal(raw.Raw, &a) // the valid fields are decoded even after an error
 	}
 	return a
 }
@@ -48,9 +48,9 @@ func Authorizes(k *apiv1.Kafka, stage Encryption) bool {
 	return stage >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
 }
 
-// authorizerOptions returns the configs that enable authorization. A super user whose name contains ";" is skipped, because
+// authorizerConfigs returns the configs that enable authorization. A super user whose name contains ";" is skipped, because
 // Kafka uses that character as the separator.
-func authorizerOptions(in Input) map[string]string {
+func authorizerConfigs(in Input) map[string]string {
 	if !Authorizes(in.Kafka, in.Encryption) {
 		return nil
 	}

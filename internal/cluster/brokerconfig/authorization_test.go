@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-func TestSuperUsersIncludeTheNodesAndOperators(t *testing.T) {
+func TestNodesAndSluiceAndTheUserOperatorAreSuperUsers(t *testing.T) {
 	t.Parallel()
 	const internal = "User:sluice·node;User:sluice·operator;User:sluice·user-operator"
 	for name, tc := range map[string]struct {

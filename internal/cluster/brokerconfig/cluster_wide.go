@@ -91,20 +91,20 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 // pool that cannot be resized yet: Kafka lets a change at most halve or double a pool, and no new size is within that range
 // on all brokers.
 func (d clusterDefaults) opForConfig(name string) (_ *Op, mustWait bool) {
-	mode, option := d.file.updateModeOf(name)
+	mode, definition := d.file.updateModeOf(name)
 	entry, overridden := d.dynamicDefaults[name]
 	override, ok := entry.Synonym(name, observed.SourceDefault)
 	if !ok {
 		override = entry.Value
 	}
-	if entry.Sensitive || option.Type == configdef.Password {
+	if entry.Sensitive || definition.Type == configdef.Password {
 		return nil, false
 	}
 	switch {
 	case mode == clusterWide:
-		op, target := d.opIgnoringResizeLimits(name, option, overridden, override)
+		op, target := d.opIgnoringResizeLimits(name, definition, overridden, override)
 		return limitThreadPoolResize(op, target, override, d.brokers...)
-	case mode == byRestart && overridden && option.Name != "":
+	case mode == byRestart && overridden && definition.Name != "":
 		return &Op{Name: name, Delete: true, Reason: "it is read from each broker's file, but is also set dynamically for all of them"}, false
 	default:
 		return nil, false
@@ -114,16 +114,17 @@ func (d clusterDefaults) opForConfig(name string) (_ *Op, mustWait bool) {
 // opIgnoringResizeLimits returns the operation for a config, without regard to Kafka's limits on resizing thread pools.
 // overridden says whether a dynamic cluster-wide default is set, and override is its value. target is the value that the
 // config should end up with.
-func (d clusterDefaults) opIgnoringResizeLimits(name string, option configdef.Option,
+func (d clusterDefaults) opIgnoringResizeLimits(name string, definition configdef.Option,
 	overridden bool, override string) (_ *Op, target string) {
 	if desired, ok := d.file.Options[name]; ok {
-		return d.opForConfiguredValue(name, option, overridden, override, desired), desired
+		return d.opForConfiguredValue(name, definition, overridden, override, desired), desired
 	}
 	target, _ = d.file.defaultValue(name)
+	// While eligible leader replicas (KIP-966) are enabled, Kafka refuses to delete the cluster-wide min.insync.replicas.
 	if name == minInsyncReplicas && overridden && !d.live.canSetMinISRPerBroker() {
-		return d.opForRemovedMinISR(option, override, target), target
+		return d.opForRemovedMinISR(definition, override, target), target
 	}
-	return d.opForRemovedConfig(name, option, overridden, override), target
+	return d.opForRemovedConfig(name, definition, overridden, override), target
 }
 
 // opForConfiguredValue returns the operation for a config that is in the file, or nil. It sets the cluster-wide default to
@@ -132,12 +133,12 @@ func (d clusterDefaults) opIgnoringResizeLimits(name string, option configdef.Op
 //   - The cluster-wide default is set to another value.
 //   - No cluster-wide default is set, and some broker has another value. A value that is set dynamically on a single broker
 //     is ignored, because DiffBroker deletes it.
-func (d clusterDefaults) opForConfiguredValue(name string, option configdef.Option, overridden bool, override, desired string) *Op {
+func (d clusterDefaults) opForConfiguredValue(name string, definition configdef.Option, overridden bool, override, desired string) *Op {
 	someBrokerDiffers := !overridden && slices.ContainsFunc(d.brokers, func(config observed.Config) bool {
 		v, ok := valueWithoutOverride(config[name], name)
-		return !ok || !option.Type.Same(v, desired)
+		return !ok || !definition.Type.Same(v, desired)
 	})
-	if someBrokerDiffers || overridden && !option.Type.Same(override, desired) {
+	if someBrokerDiffers || overridden && !definition.Type.Same(override, desired) {
 		return &Op{Name: name, Value: desired, Reason: reasonConfigured}
 	}
 	return nil
@@ -146,7 +147,7 @@ func (d clusterDefaults) opForConfiguredValue(name string, option configdef.Opti
 // opForRemovedConfig returns the operation for a config that is not in the file, or nil. It normally deletes the cluster-wide
 // default. If some node may have read an old value from its file, it sets Kafka's default value instead, because a deletion
 // would put the old value back into effect.
-func (d clusterDefaults) opForRemovedConfig(name string, option configdef.Option, overridden bool, override string) *Op {
+func (d clusterDefaults) opForRemovedConfig(name string, definition configdef.Option, overridden bool, override string) *Op {
 	entries := make([]observed.ConfigEntry, 0, len(d.brokers)+1)
 	for _, config := range d.brokers {
 		entries = append(entries, config[name])
@@ -157,13 +158,13 @@ func (d clusterDefaults) opForRemovedConfig(name string, option configdef.Option
 			{Name: name, Value: override, Source: observed.SourceStatic},
 		}})
 	}
-	return d.file.opForRemovedConfig(name, option, overridden, override, entries)
+	return d.file.opForRemovedConfig(name, definition, overridden, override, entries)
 }
 
 // opForRemovedMinISR sets min.insync.replicas to its default value, because Kafka refuses to delete this config while the
 // feature "eligible leader replicas" is enabled. It returns nil while the cluster's features are unknown.
-func (d clusterDefaults) opForRemovedMinISR(option configdef.Option, override, target string) *Op {
-	if !d.live.Features.Known() || option.Type.Same(override, target) {
+func (d clusterDefaults) opForRemovedMinISR(definition configdef.Option, override, target string) *Op {
+	if !d.live.Features.Known() || definition.Type.Same(override, target) {
 		return nil
 	}
 	return &Op{Name: minInsyncReplicas, Value: target, Reason: reasonMinISR}

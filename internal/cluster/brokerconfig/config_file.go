@@ -74,10 +74,10 @@ type Refused struct {
 func Render(in Input) File {
 	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Options: map[string]string{}}
 	f.addUserConfigs(in)
-	maps.Copy(f.Options, identityOptions(in))
-	maps.Copy(f.Options, listenerOptions(in))
-	maps.Copy(f.Options, authorizerOptions(in))
-	maps.Copy(f.Options, logDirOptions(in))
+	maps.Copy(f.Options, identityConfigs(in))
+	maps.Copy(f.Options, listenerConfigs(in))
+	maps.Copy(f.Options, authorizerConfigs(in))
+	maps.Copy(f.Options, logDirConfigs(in))
 	if f.Cordon == cordonAll && CanCordon(in.Version) {
 		f.Options[CordonedLogDirs] = cordonAll
 	}
@@ -90,6 +90,7 @@ func (f *File) addUserConfigs(in Input) {
 	spec := in.Kafka.Spec.Kafka
 	owned := OwnedIn(in.Kafka)
 	for _, key := range slices.Sorted(maps.Keys(spec.Config)) {
+		// key is the config's name as the user wrote it, and name is key without surrounding whitespace.
 		name := OptionName(key)
 		value, err := configdef.RenderValue(spec.Config[key].Raw)
 		prefix := owned.Prefix(key)
@@ -103,7 +104,8 @@ func (f *File) addUserConfigs(in Input) {
 		case err != nil:
 			f.refuse(key, err.Error())
 		default:
-			kafkaName := in.configNameInKafka(name)
+			// kafkaName differs from name only for a per-listener config whose listener was renamed in the spec.
+			kafkaName := in.withKafkaListenerName(name)
 			if _, isDuplicate := f.Options[kafkaName]; !isDuplicate || key == name {
 				f.Options[kafkaName] = value
 			}
@@ -115,9 +117,9 @@ func (f *File) refuse(key, reason string) {
 	f.Refused = append(f.Refused, Refused{Key: key, Reason: reason})
 }
 
-// identityOptions returns the configs with the node's ID, its roles and the quorum voters. The rack is not included, because
+// identityConfigs returns the configs with the node's ID, its roles and the quorum voters. The rack is not included, because
 // it is known only after the pod is scheduled.
-func identityOptions(in Input) map[string]string {
+func identityConfigs(in Input) map[string]string {
 	var roles []string
 	if in.Node.Broker {
 		roles = append(roles, "broker")

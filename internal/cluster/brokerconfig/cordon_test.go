@@ -126,7 +126,7 @@ func TestCordoningABrokerIsReportedAsUnsupportedOnOlderKafkaVersions(t *testing.
 }
 
 // The cordon is sent in a call of its own, because one rejected config fails the whole call.
-func TestCordonedLogDirsIsChangedSeparatelyFromOtherBrokerConfigs(t *testing.T) {
+func TestCordonIsSentSeparatelyFromOtherBrokerConfigs(t *testing.T) {
 	t.Parallel()
 	got := brokerconfig.DiffBroker(cordoned("ssl.protocol", "TLSv1.2"), observe(observed.Config{}))
 	if len(got.Cordon) != 1 || len(got.Options) != 1 || got.Options[0].Name != "ssl.protocol" {

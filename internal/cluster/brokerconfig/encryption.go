@@ -14,7 +14,8 @@ import (
 // time, with a rolling restart for each stage. Nodes at adjacent stages can always connect to each other.
 type Encryption int
 
-// The stages, in order. Temporary ports are needed because a port cannot use TLS for some nodes and plaintext for others.
+// The stages, in order. A port cannot use TLS for some nodes and plaintext for others. So the nodes move to temporary TLS
+// ports while their usual ports, ControlPlanePort and ReplicationPort, are switched to TLS.
 const (
 	// Plain is the stage at which nodes connect to each other without TLS.
 	Plain Encryption = iota
@@ -71,9 +72,11 @@ const (
 	FileClientsCA = "clients-ca.crt"
 	// FileClient has the client config with which Kafka's tools connect from inside the pod.
 	FileClient = "client.properties"
-	// EngineFactory is not a file, but the name of Sluice's Java class with which Kafka reloads these files when they change.
-	EngineFactory = "ReloadingSslEngineFactory"
 )
+
+// EngineFactory is the name of Sluice's Java class that implements Kafka's SslEngineFactory. It reloads the files in TLSDir
+// when they change.
+const EngineFactory = "ReloadingSslEngineFactory"
 
 // FileOfListener returns the name of the file with the key and the certificate of a listener that has brokerCertChainAndKey.
 func FileOfListener(l apiv1.KafkaListener) string { return fmt.Sprintf("listener-%d.pem", l.Port) }

@@ -9,7 +9,8 @@ import (
 
 // This file renders the listeners on which the nodes connect to each other: the control plane listener of controllers, and
 // the replication listener of brokers. A running cluster switches these listeners from plaintext to TLS in several stages,
-// with a rolling restart for each. The type Encryption is a node's stage.
+// with a rolling restart for each. In the order of the stages, the nodes open temporary TLS ports, connect to these, switch
+// the usual ports to TLS, connect to the usual ports again, and close the temporary ports.
 
 // Ports of the listeners between nodes. The two permanent ports are the same as in Strimzi.
 const (
@@ -86,23 +87,23 @@ func (in Input) principalRule() string {
 		regexp.QuoteMeta(in.Kafka.Name), regexp.QuoteMeta(in.Kafka.Namespace), internalPrincipal("$1"))
 }
 
-// internalTLSOptions returns the TLS configs of a listener between nodes, which also apply to outgoing connections to that
+// internalTLSConfigs returns the TLS configs of a listener between nodes, which also apply to outgoing connections to that
 // listener.
 //
 // These configs override the TLS configs that the user has set for all listeners. Otherwise, a custom principal.builder.class
 // would bypass principalRule, and protocols or ciphers that do not suit the certificates would keep the nodes from
 // connecting.
-func (in Input) internalTLSOptions(l listener) map[string]string {
+func (in Input) internalTLSConfigs(l listener) map[string]string {
 	if l.protocol != "SSL" {
 		return nil
 	}
-	options := tlsOptions(l.name, FileNode, FileClusterCA, "required")
-	maps.Copy(options, withListenerPrefix(l.name, map[string]string{
+	configs := tlsConfigs(l.name, FileNode, FileClusterCA, "required")
+	maps.Copy(configs, withListenerPrefix(l.name, map[string]string{
 		"principal.builder.class":     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
 		"ssl.cipher.suites":           "",
 		"ssl.enabled.protocols":       "TLSv1.3",
 		"ssl.principal.mapping.rules": in.principalRule(),
 		"ssl.protocol":                "TLSv1.3",
 	}))
-	return options
+	return configs
 }

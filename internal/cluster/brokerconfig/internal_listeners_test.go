@@ -28,7 +28,7 @@ func principalOf(rule, subject string) (string, error) {
 	return pattern.ReplaceAllString(subject, strings.ReplaceAll(parts[2], "$1", "${1}")), nil
 }
 
-func TestInternalListenersAcceptOnlyTheClustersOwnCertificates(t *testing.T) {
+func TestListenersBetweenNodesRejectCertificatesFromOtherClusters(t *testing.T) {
 	t.Parallel()
 	in := input()
 	in.Kafka.Name, in.Encryption = "orders.eu", brokerconfig.Encrypted
@@ -56,7 +56,7 @@ func TestInternalListenersAcceptOnlyTheClustersOwnCertificates(t *testing.T) {
 }
 
 // The user's configs for all listeners must not apply to the listeners between nodes.
-func TestUserTLSConfigsDoNotApplyToInternalListeners(t *testing.T) {
+func TestCustomTLSConfigsDoNotApplyToListenersBetweenNodes(t *testing.T) {
 	t.Parallel()
 	in := input("principal.builder.class", "com.example.Builder", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "TLSv1.2", "ssl.cipher.suites", "TLS_RSA_WITH_AES_128_CBC_SHA")
 	in.Encryption = brokerconfig.Encrypted

@@ -57,9 +57,9 @@ func (in Input) listenerName(l apiv1.KafkaListener) string {
 	return cmp.Or(in.ListenerNames[l.Port], defaultListenerName(l))
 }
 
-// configNameInKafka rewrites the name of a per-listener config (listener.name.<listener>.<config>) to use the name that the
+// withKafkaListenerName rewrites the name of a per-listener config (listener.name.<listener>.<config>) to use the name that the
 // listener has in Kafka, which differs from the spec after a rename. Other configs are returned unchanged.
-func (in Input) configNameInKafka(configName string) string {
+func (in Input) withKafkaListenerName(configName string) string {
 	for _, l := range in.Kafka.Spec.Kafka.Listeners {
 		if rest, ok := strings.CutPrefix(configName, listenerPrefix(defaultListenerName(l))); ok {
 			return listenerPrefix(in.listenerName(l)) + rest
@@ -92,15 +92,15 @@ func PodHost(cluster, namespace, pod string) string {
 	return pod + "." + HeadlessService(cluster) + "." + namespace + ".svc"
 }
 
-// listenerOptions returns the configs of a node's listeners.
+// listenerConfigs returns the configs of a node's listeners.
 //
 // listener.security.protocol.map has the control plane and replication listeners on every node, even if the node does not
 // open them. The user's listeners appear only in the configs of brokers, so that changing them does not restart
 // controller-only nodes.
-func listenerOptions(in Input) map[string]string {
+func listenerConfigs(in Input) map[string]string {
 	controlPlane, replication := in.Encryption.controlPlaneListeners(), in.Encryption.replicationListeners()
 	mappedListeners := slices.Concat(controlPlane, replication)
-	options := map[string]string{}
+	configs := map[string]string{}
 	var openListeners []listener
 	controllerListeners := controlPlane[:1] // Kafka connects to the first of controller.listener.names
 	if in.Node.Controller {
@@ -109,19 +109,19 @@ func listenerOptions(in Input) map[string]string {
 	}
 	if in.Node.Broker {
 		openListeners = append(openListeners, replication...)
-		options["inter.broker.listener.name"] = replication[0].name
+		configs["inter.broker.listener.name"] = replication[0].name
 	}
 	for _, l := range slices.Concat(controllerListeners, openListeners) {
-		maps.Copy(options, in.internalTLSOptions(l))
+		maps.Copy(configs, in.internalTLSConfigs(l))
 	}
 	if in.Node.Broker {
 		for _, declared := range Listeners(in.Kafka) {
-			l, securityOptions := in.renderUserListener(declared)
+			l, securityConfigs := in.renderUserListener(declared)
 			openListeners, mappedListeners = append(openListeners, l), append(mappedListeners, l)
-			maps.Copy(options, securityOptions)
+			maps.Copy(configs, securityConfigs)
 		}
 	}
-	maps.Copy(options, map[string]string{
+	maps.Copy(configs, map[string]string{
 		"listeners": joinListeners(openListeners, func(l listener) string { return fmt.Sprintf("%s://0.0.0.0:%d", l.name, l.port) }),
 		AdvertisedListeners: joinListeners(openListeners, func(l listener) string {
 			return l.name + "://" + HostPort(cmp.Or(in.Advertised[l.port],
@@ -130,7 +130,7 @@ func listenerOptions(in Input) map[string]string {
 		"listener.security.protocol.map": joinListeners(mappedListeners, func(l listener) string { return l.name + ":" + l.protocol }),
 		"controller.listener.names":      joinListeners(controllerListeners, func(l listener) string { return l.name }),
 	})
-	return options
+	return configs
 }
 
 // joinListeners formats each listener, and joins the results with commas.

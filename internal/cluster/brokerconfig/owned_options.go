@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Some broker configs are "owned": the operator sets them itself, so users cannot set them in spec.kafka.config. This file
-// says which configs these are.
+// Some broker configs are reserved for the operator: it sets them itself, so users cannot set them in spec.kafka.config. This
+// file says which configs these are.
 
 // CordonedLogDirs is the broker config that keeps new replicas off a broker (KIP-1066).
 const CordonedLogDirs = observed.CordonedLogDirs
 
-// ownedPrefixes are the prefixes of the configs that Strimzi's operator sets itself and drops from spec.kafka.config. They
+// reservedPrefixes are the prefixes of the configs that Strimzi's operator sets itself and drops from spec.kafka.config. They
 // are the forbidden prefixes of KafkaClusterSpec in Strimzi's API, and are compared in lower case.
-var ownedPrefixes = []string{
+var reservedPrefixes = []string{
 	"listeners", "advertised.", "broker.", "listener.", "host.name", "port", "inter.broker.listener.name",
 	"sasl.", "ssl.", "security.", "password.", "log.dir",
 	"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientcnxnsocket", "zookeeper.metadata.migration.enable",
@@ -31,9 +31,9 @@ var ownedPrefixes = []string{
 	"prometheus.metrics.reporter.",
 }
 
-// ownedExceptions are configs that match one of ownedPrefixes but that the user may set. They are the exceptions to the
+// reservedExceptions are configs that match one of reservedPrefixes but that the user may set. They are the exceptions to the
 // forbidden prefixes in KafkaClusterSpec, and are compared exactly.
-var ownedExceptions = map[string]bool{
+var reservedExceptions = map[string]bool{
 	"zookeeper.connection.timeout.ms":                     true,
 	"sasl.server.max.receive.size":                        true,
 	"ssl.cipher.suites":                                   true,
@@ -54,8 +54,8 @@ var ownedExceptions = map[string]bool{
 	"controller.quorum.fetch.timeout.ms":                  true,
 }
 
-// perListenerOptions are the configs that the user may set for a listener in the spec.
-var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}
+// perListenerConfigs are the configs that the user may set for a listener in the spec.
+var perListenerConfigs = []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}
 
 // Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
 type Owned struct {
@@ -66,22 +66,23 @@ type Owned struct {
 }
 
 // OwnedIn returns the configs that are reserved for the operator that runs the Kafka, which is Sluice or Strimzi. The
-// perListenerOptions of each listener in the spec are not reserved.
+// perListenerConfigs of each listener in the spec are not reserved.
 func OwnedIn(kafka *apiv1.Kafka) Owned {
 	listeners := kafka.Spec.Kafka.Listeners
-	exceptions := make(map[string]bool, len(listeners)*len(perListenerOptions))
+	exceptions := make(map[string]bool, len(listeners)*len(perListenerConfigs))
 	for _, l := range listeners {
-		for _, option := range perListenerOptions {
-			exceptions[fmt.Sprintf("listener.name.%s-%d.%s", l.Name, l.Port, option)] = true
+		for _, name := range perListenerConfigs {
+			exceptions[fmt.Sprintf("listener.name.%s-%d.%s", l.Name, l.Port, name)] = true
 		}
 	}
+	// HandedOver is true if Sluice runs the cluster, and false if Strimzi does.
 	return Owned{exceptions: exceptions, userOwnsReporter: kafka.HandedOver()}
 }
 
 // Prefix returns the reserved prefix that a key matches, or an empty string if the user may set the key. For
 // cordoned.log.dirs it returns the whole name.
 func (o Owned) Prefix(key string) string {
-	if ownedExceptions[key] || o.exceptions[key] {
+	if reservedExceptions[key] || o.exceptions[key] {
 		return ""
 	}
 	name := strings.ToLower(OptionName(key))
@@ -91,11 +92,11 @@ func (o Owned) Prefix(key string) string {
 	if o.userOwnsReporter && strings.HasPrefix(name, "cruise.control.metrics.") {
 		return ""
 	}
-	i := slices.IndexFunc(ownedPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+	i := slices.IndexFunc(reservedPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	if i < 0 {
 		return ""
 	}
-	return ownedPrefixes[i]
+	return reservedPrefixes[i]
 }
 
 // OptionName returns a key of spec.kafka.config without surrounding whitespace, which is how Kafka reads it from a file

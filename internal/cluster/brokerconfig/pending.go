@@ -8,22 +8,22 @@ import (
 // Pending returns the names of the dynamic configs whose value on the running brokers does not match the desired config files
 // yet, because the change has not been made or Kafka rejects it. files are the files of all nodes. known is false if no
 // broker could be observed, or if the cluster-wide defaults could not be read.
-func Pending(files []File, live LiveConfig) (options map[string]bool, known bool) {
-	defaultChange := DiffDefault(files, live)
-	options = map[string]bool{}
+func Pending(files []File, live LiveConfig) (configs map[string]bool, known bool) {
+	clusterWideChange := DiffDefault(files, live)
+	configs = map[string]bool{}
 	add := func(ops []Op) {
 		for _, op := range ops {
-			options[op.Name] = true
+			configs[op.Name] = true
 		}
 	}
-	add(defaultChange.Options)
+	add(clusterWideChange.Options)
 	for _, f := range files {
 		if live.Brokers[f.Node.ID].Known() {
 			known = true
 			add(DiffBroker(f, live).Options)
 		}
 	}
-	return options, known && defaultChange.Unobserved == nil
+	return configs, known && clusterWideChange.Unobserved == nil
 }
 
 // Accepted returns a copy of the file without the changes that the running cluster has not accepted yet. Kafka may be
@@ -31,19 +31,19 @@ func Pending(files []File, live LiveConfig) (options map[string]bool, known bool
 //
 // previous has the configs of the node's previous file. A dynamic config for which isPending returns true keeps its previous
 // value. All other configs get their new values, including the configs that need a restart.
-func (f File) Accepted(previous map[string]string, isPending func(option string) bool) File {
-	options := maps.Clone(f.Options)
+func (f File) Accepted(previous map[string]string, isPending func(name string) bool) File {
+	configs := maps.Clone(f.Options)
 	for name := range f.Changes(File{Options: previous}) {
 		if mode, _ := f.updateModeOf(name); mode != clusterWide && mode != perBroker || !isPending(name) {
 			continue
 		}
 		if value, had := previous[name]; had {
-			options[name] = value
+			configs[name] = value
 		} else {
-			delete(options, name)
+			delete(configs, name)
 		}
 	}
-	f.Options = options
+	f.Options = configs
 	return f
 }
 

@@ -122,17 +122,17 @@ func DiffBroker(f File, live LiveConfig) BrokerChange {
 
 // opForBrokerConfig returns the operation for one config of a broker, or nil if none is needed.
 func (f File) opForBrokerConfig(name string, entry observed.ConfigEntry, live LiveConfig) *Op {
-	mode, option := f.updateModeOf(name)
-	if entry.Sensitive || option.Type == configdef.Password {
+	mode, definition := f.updateModeOf(name)
+	if entry.Sensitive || definition.Type == configdef.Password {
 		return nil
 	}
 	switch mode {
 	case clusterWide:
 		return removeOverrideOp(name, entry, live)
 	case perBroker:
-		return f.opForPerBrokerConfig(name, option, entry)
+		return f.opForPerBrokerConfig(name, definition, entry)
 	case byRestart:
-		return f.removeStrayOverrideOp(name, option, entry)
+		return f.removeStrayOverrideOp(name, definition, entry)
 	default:
 		return nil
 	}
@@ -152,17 +152,17 @@ func removeOverrideOp(name string, entry observed.ConfigEntry, live LiveConfig) 
 
 // opForPerBrokerConfig returns the operation for a config that Kafka accepts only per broker and not as a cluster-wide
 // default, or nil if none is needed.
-func (f File) opForPerBrokerConfig(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
+func (f File) opForPerBrokerConfig(name string, definition configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	desired, ok := f.Options[name]
 	if !ok {
-		return f.opForRemovedConfig(name, option, overridden, override, []observed.ConfigEntry{entry})
+		return f.opForRemovedConfig(name, definition, overridden, override, []observed.ConfigEntry{entry})
 	}
 	effective := entry.Value
 	if overridden {
 		effective = override
 	}
-	if option.Type.Same(effective, desired) {
+	if definition.Type.Same(effective, desired) {
 		return nil
 	}
 	return &Op{Name: name, Value: desired, Reason: reasonConfigured}
@@ -181,7 +181,7 @@ const (
 
 // removeStrayOverrideOp removes the dynamic override of a config that Sluice sets only in the file. It waits until the broker
 // has restarted with the current file, so that an outdated value from the old file does not take effect.
-func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry observed.ConfigEntry) *Op {
+func (f File) removeStrayOverrideOp(name string, definition configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
 	if !overridden {
 		return nil
@@ -193,7 +193,7 @@ func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry 
 		return nil // the broker still has the value from its old file
 	case !isInFile, configdef.HasPlaceholder(desired):
 		// Delete the override: the config is not in the file, or the broker must resolve its value from a config provider.
-	case option.Type.Same(override, desired), !hasStartupValue, !option.Type.Same(startupValue, desired):
+	case definition.Type.Same(override, desired), !hasStartupValue, !definition.Type.Same(startupValue, desired):
 		return nil // the override has the desired value, or the broker has not read the new file yet
 	}
 	return &Op{Name: name, Delete: true, Reason: reasonStrayOverride}
@@ -204,21 +204,21 @@ func (f File) removeStrayOverrideOp(name string, option configdef.Option, entry 
 //
 // Normally, the dynamic value is deleted. But if a broker read the config from its file at startup, a deletion would leave
 // that old value in effect. The config is then set to its default value, unless it already has that value.
-func (f File) opForRemovedConfig(name string, option configdef.Option,
+func (f File) opForRemovedConfig(name string, definition configdef.Option,
 	overridden bool, override string, entries []observed.ConfigEntry) *Op {
 	defaultValue, hasDefault := f.defaultValue(name)
 	wasReadFromFile, fileValueDiffers := false, false
 	for _, e := range entries {
 		if startupValue, ok := e.Synonym(name, observed.SourceStatic); ok {
 			wasReadFromFile = true
-			fileValueDiffers = fileValueDiffers || !option.Type.Same(startupValue, defaultValue)
+			fileValueDiffers = fileValueDiffers || !definition.Type.Same(startupValue, defaultValue)
 		}
 	}
 	mustOverride := wasReadFromFile && hasDefault
 	switch {
 	case overridden && !mustOverride:
 		return &Op{Name: name, Delete: true, Reason: reasonRemoved}
-	case mustOverride && overridden && !option.Type.Same(override, defaultValue),
+	case mustOverride && overridden && !definition.Type.Same(override, defaultValue),
 		mustOverride && !overridden && fileValueDiffers:
 		return &Op{Name: name, Value: defaultValue, Reason: reasonRemovedButReadAtStartup}
 	}

@@ -134,7 +134,7 @@ func TestDiffBrokerSetsAndDeletesPerBrokerConfigs(t *testing.T) {
 	}
 }
 
-func TestDiffDefaultSetsAndDeletesClusterWideConfigs(t *testing.T) {
+func TestDynamicDefaultsAreUpdatedToMatchTheConfigFile(t *testing.T) {
 	t.Parallel()
 	const (
 		retention = "log.retention.ms"
@@ -292,7 +292,7 @@ func TestDiffDefaultSetsAndDeletesClusterWideConfigs(t *testing.T) {
 }
 
 // A broker that cannot be observed may have read any value from its file.
-func TestRemovedClusterWideConfigIsSetToItsDefaultWhileABrokerCannotBeQueried(t *testing.T) {
+func TestRemovedConfigIsOverriddenIfAnUnreachableBrokerMayHaveItsOldValue(t *testing.T) {
 	t.Parallel()
 	const ratio = "log.cleaner.min.cleanable.ratio"
 	other := func(pairs ...string) brokerconfig.File {
@@ -322,7 +322,7 @@ func TestRemovedClusterWideConfigIsSetToItsDefaultWhileABrokerCannotBeQueried(t 
 
 // A controller uses the value from its own file unless a dynamic value is set, and Sluice never observes which value it
 // read.
-func TestRemovedConfigIsSetToItsDefaultIfControllerOnlyNodesUseIt(t *testing.T) {
+func TestRemovedConfigIsOverriddenIfAControllerMayHaveItsOldValue(t *testing.T) {
 	t.Parallel()
 	const unclean = "unclean.leader.election.enable"
 	in := input()
@@ -421,7 +421,7 @@ func TestAllPerBrokerConfigsAreListedForDeletionIfARemovedBrokerCannotBeQueried(
 }
 
 // A broker that cannot follow the step would log an error, and would ignore all other changes too.
-func TestThreadPoolIsNotResizedIfNoSizeSuitsAllBrokers(t *testing.T) {
+func TestThreadPoolIsNotResizedIfItsSizeDiffersTooMuchBetweenBrokers(t *testing.T) {
 	t.Parallel()
 	const threads = "num.io.threads"
 	in := input(threads, "8")

@@ -12,7 +12,7 @@ import (
 )
 
 // An unknown stage counts as plain, so renaming a stage would remove the encryption from a running cluster.
-func TestTLSMigrationStageIsReadFromPodsOfOlderOperatorVersions(t *testing.T) {
+func TestEncryptionStageIsReadFromKafkaPodsThatAnOlderSluiceCreated(t *testing.T) {
 	var got []brokerconfig.Encryption
 	for variable := range strings.FieldsSeq(string(stored.Second.File(t, "encryption-stages"))) {
 		name, value, _ := strings.Cut(variable, "=")

@@ -45,14 +45,14 @@ func (f File) needsRestart(mode updateMode) bool {
 // previous file, and names the alphabetically first changed config that needs a restart. It returns an empty string if there
 // is no such config. Like Kafka, it hides the values of passwords and of unknown configs, which may be secret.
 func (f File) Change(oldContent string) string {
-	oldOptions, newOptions := ParseContent(oldContent), f.Options
-	for _, name := range sortedUnion(maps.Keys(oldOptions), maps.Keys(newOptions)) {
-		mode, option := f.updateModeOf(name)
-		oldValue, wasSet := oldOptions[name]
-		newValue, isSet := newOptions[name]
+	oldConfigs, newConfigs := ParseContent(oldContent), f.Options
+	for _, name := range sortedUnion(maps.Keys(oldConfigs), maps.Keys(newConfigs)) {
+		mode, definition := f.updateModeOf(name)
+		oldValue, wasSet := oldConfigs[name]
+		newValue, isSet := newConfigs[name]
 		switch {
 		case wasSet == isSet && oldValue == newValue, !f.needsRestart(mode):
-		case option.Name == "" || option.Type == configdef.Password:
+		case definition.Name == "" || definition.Type == configdef.Password:
 			return fmt.Sprintf("option %s changed", name)
 		case !wasSet:
 			return fmt.Sprintf("option %s was set to %s", name, newValue)

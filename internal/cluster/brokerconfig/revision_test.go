@@ -37,7 +37,7 @@ func TestRestartReasonNamesTheChangedConfig(t *testing.T) {
 	}
 }
 
-func TestRestartReasonOfAControllerSkipsClusterWideDynamicConfigs(t *testing.T) {
+func TestDynamicConfigIsNotNamedAsTheReasonForRestartingAController(t *testing.T) {
 	t.Parallel()
 	render := func(retention, queued string) brokerconfig.File {
 		return brokerconfig.Render(brokerconfig.Input{

@@ -14,14 +14,14 @@ import (
 // of the corresponding topic config, here retention.ms. Looking at the file is enough, because none of these synonyms can be
 // set dynamically.
 func (f File) valueFromSynonym(name string) (string, bool) {
-	option, ok := configdef.TopicOfSynonym(name)
-	if !ok || option.Synonyms[0].Name != name || len(option.Synonyms) == 1 {
+	topicConfig, ok := configdef.TopicOfSynonym(name)
+	if !ok || topicConfig.Synonyms[0].Name != name || len(topicConfig.Synonyms) == 1 {
 		return "", false
 	}
-	for _, s := range option.Synonyms[1:] {
+	for _, s := range topicConfig.Synonyms[1:] {
 		if value, set := f.Options[s.Name]; set {
 			return s.Convert(value), true
 		}
 	}
-	return ptr.Deref(option.Default, ""), option.Default != nil
+	return ptr.Deref(topicConfig.Default, ""), topicConfig.Default != nil
 }

@@ -22,8 +22,8 @@ const (
 	// byReassignmentTool is for the replication throttles. This package never changes them, because they belong to the tool
 	// that runs a reassignment (KIP-73, KIP-455).
 	byReassignmentTool
-	// byCordon is only for cordoned.log.dirs, which is set dynamically by separate code (see diffCordon).
-	byCordon
+	// bySeparateRequest is only for cordoned.log.dirs, which is set dynamically in an Admin API request of its own (see diffCordon).
+	bySeparateRequest
 )
 
 // clusterWideListenerConfigs is the set of the per-listener configs that Kafka accepts as cluster-wide defaults
@@ -43,24 +43,25 @@ func updateModeInVersion(version, name string) (updateMode, configdef.Option) {
 	if !isPerListener {
 		base = name
 	}
-	option, _ := configdef.Broker(version, base)
+	definition, _ := configdef.Broker(version, base)
 	switch {
 	case name == CordonedLogDirs:
-		return byCordon, option
-	case option.Update == configdef.DynamicOnly || hasAnyPrefix(name, throttlePrefixes):
-		return byReassignmentTool, option
+		return bySeparateRequest, definition
+	case definition.Update == configdef.DynamicOnly || hasAnyPrefix(name, throttlePrefixes):
+		// The replication throttles are the only configs that Kafka defines as dynamic-only.
+		return byReassignmentTool, definition
 	case isPerListener && clusterWideListenerConfigs[base]:
 		// The switch below handles these like any other dynamic config.
 	case isPerListener || isRestartOnly(name):
-		return byRestart, option
+		return byRestart, definition
 	}
-	switch option.Update {
+	switch definition.Update {
 	case configdef.ClusterWide:
-		return clusterWide, option
+		return clusterWide, definition
 	case configdef.PerBroker:
-		return perBroker, option
+		return perBroker, definition
 	default:
-		return byRestart, option
+		return byRestart, definition
 	}
 }
 
@@ -74,15 +75,16 @@ func hasAnyPrefix(name string, prefixes []string) bool {
 //   - The configs that are reserved for the operator, which include all secrets.
 //   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
 func isRestartOnly(name string) bool {
+	// Prefix returns the reserved prefix that the name matches. The zero value makes no exceptions for a particular Kafka.
 	return Owned{}.Prefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 
 // updateModeOf returns how a change to one of the file's configs is applied. A value with a config provider's placeholder
 // needs a restart, because the broker resolves it only at startup and it cannot be compared with the live value.
 func (f File) updateModeOf(name string) (updateMode, configdef.Option) {
-	mode, option := updateModeInVersion(f.Version, name)
+	mode, definition := updateModeInVersion(f.Version, name)
 	if (mode == clusterWide || mode == perBroker) && configdef.HasPlaceholder(f.Options[name]) {
-		return byRestart, option
+		return byRestart, definition
 	}
-	return mode, option
+	return mode, definition
 }

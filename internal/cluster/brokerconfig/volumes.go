@@ -84,8 +84,8 @@ func hasSharedMetadata(v apiv1.SingleVolume) bool { return v.KraftMetadata == me
 
 // MetadataVolume returns the name of the volume that metadata.log.dir points to in a node's configs, or an empty string if
 // that config is not set.
-func MetadataVolume(options map[string]string) string {
-	name, _, _ := strings.Cut(strings.TrimPrefix(options[metadataLogDir], dataPath), "/")
+func MetadataVolume(configs map[string]string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(configs[metadataLogDir], dataPath), "/")
 	return name
 }
 
@@ -129,18 +129,18 @@ func volumeOf(name string, declared apiv1.SingleVolume, node nodepool.Node) Volu
 	return v
 }
 
-// logDirOptions returns the configs log.dirs and metadata.log.dir of a node.
-func logDirOptions(in Input) map[string]string {
-	options := map[string]string{}
+// logDirConfigs returns the configs log.dirs and metadata.log.dir of a node.
+func logDirConfigs(in Input) map[string]string {
+	configs := map[string]string{}
 	var dirs []string
 	for _, v := range Volumes(in.Pool, in.Node) {
 		dirs = append(dirs, v.LogDir)
 		if v.Metadata {
-			options[metadataLogDir] = v.LogDir
+			configs[metadataLogDir] = v.LogDir
 		}
 	}
 	if len(dirs) > 0 {
-		options["log.dirs"] = strings.Join(dirs, ",")
+		configs["log.dirs"] = strings.Join(dirs, ",")
 	}
-	return options
+	return configs
 }

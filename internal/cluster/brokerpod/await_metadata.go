@@ -12,7 +12,9 @@ import (
 // This file keeps a controller with an empty disk from starting until it has permission. Such a controller can vote like any
 // other. If a majority of the controllers lost their disks, they would elect a leader without the cluster's metadata. Brokers
 // would then discard the partitions that this leader does not know (LogManager.isStrayKraftReplica in Kafka's sources). So a
-// controller formats an empty disk only if its pod has AnnotationStart set to "true".
+// controller formats an empty disk only if its pod has AnnotationStart set to "true". The operator sets that annotation in a
+// new cluster, and when the controllers that have the metadata log are a majority of the voters (see package emptydisks). A
+// user can also set it.
 
 // awaitContainerName names the init container in which a controller with an empty disk waits.
 const awaitContainerName = "await-metadata"
@@ -64,8 +66,8 @@ trap 'exit 1' TERM
 `
 
 // awaitScript is the script of the init container. It exits at once if the metadata log exists, and otherwise waits until
-// AnnotationStart is true. While it waits, a user may copy a metadata log to the disk, and annotate the pod when the copy is
-// complete.
+// AnnotationStart is true. The operator sets the annotation once a majority of the controllers has the metadata log. While
+// the script waits, a user may copy a metadata log to the disk, and annotate the pod when the copy is complete.
 const awaitScript = scriptPrelude + `if mayStart; then exit 0; fi
 echo "$metadata has no metadata log. This node starts when most other controllers have the cluster's metadata, or when this pod is annotated ` + apiv1.AnnotationStart + `=true"
 until annotated true; do sleep 1 & wait $!; done

@@ -36,12 +36,13 @@ const maxDisks = 100
 func renderPVCs(in Input, f *faultCollector) []*corev1.PersistentVolumeClaim {
 	disks := brokerconfig.Volumes(in.Pool, in.Node)
 	if len(disks) > maxDisks {
-		f.specField(in, true, "storage").child("volumes").
+		f.poolField(in.Pool, "storage").child("volumes").
 			report("must have at most %d volumes, and has %d: use fewer, larger ones", maxDisks, len(disks))
 		return nil
 	}
 	labels, annotations := pvcTemplateMetadata(in, f)
-	annotations = merge(annotations, templateKeysAnnotation(labels, annotations))
+	// Record which labels and annotations come from the template, so that they can be removed when the template drops them.
+	annotations = merge(annotations, recordTemplateKeys(labels, annotations))
 	var pvcs []*corev1.PersistentVolumeClaim
 	for _, v := range disks {
 		if v.ClaimName != "" {
@@ -111,10 +112,10 @@ func IdentifiedClaim(in Input, live *corev1.PersistentVolumeClaim) *corev1.Persi
 // the Kafka's template as a whole.
 func pvcTemplateMetadata(in Input, f *faultCollector) (labels, annotations map[string]string) {
 	if t := in.Pool.Spec.Template; t != nil && t.PersistentVolumeClaim != nil {
-		return decodeMetadata(t.PersistentVolumeClaim.Metadata, f.specField(in, true, "template", "persistentVolumeClaim"))
+		return decodeMetadata(t.PersistentVolumeClaim.Metadata, f.poolField(in.Pool, "template", "persistentVolumeClaim"))
 	}
 	if t := in.Kafka.Spec.Kafka.Template; t != nil && t.PersistentVolumeClaim != nil {
-		return decodeMetadata(t.PersistentVolumeClaim.Metadata, f.specField(in, false, "template", "persistentVolumeClaim"))
+		return decodeMetadata(t.PersistentVolumeClaim.Metadata, f.kafkaField(in.Kafka, "template", "persistentVolumeClaim"))
 	}
 	return nil, nil
 }
@@ -132,7 +133,7 @@ func nilIfEmpty(text string) *string {
 // (ValidatePersistentVolumeClaimUpdate in Kubernetes' pkg/apis/core/validation). Labels, annotations and owners that other
 // tools have added are kept.
 func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (updated *corev1.PersistentVolumeClaim, descriptions []string) {
-	updated, dropped := withoutDroppedKeys(live, desired)
+	updated, dropped := withoutMetadataRemovedFromTemplate(live, desired)
 	if len(dropped) > 0 {
 		descriptions = append(descriptions, "the removal of "+strings.Join(dropped, ", "))
 	}

@@ -31,8 +31,11 @@ const kafkaClassPath = "'/opt/kafka/libs/*'"
 // the JVM options that it gets as arguments. It needs only a shell, Java and Kafka's jars in the image. Any change to this
 // script restarts all nodes.
 //
-//   - The script first waits while the pod has AnnotationStart set to "false". The shell functions annotated and mayStart
-//     come from scriptPrelude.
+//   - The script first waits while the pod has AnnotationStart (sluice.dev/start) set to "false", which the shell function
+//     "annotated" tests. A user sets that value to keep Kafka stopped while the node's files are copied.
+//   - The shell function "mayStart" fails on a controller that has no metadata log in $metadata (its metadata.log.dir) and no
+//     permission to start without one. The script then exits, and asks the user to delete the pod. The new pod waits in an
+//     init container until it is safe to format the disk. Both shell functions come from scriptPrelude.
 //   - The metadata version is read from a file, so that changing the version does not change the pod.
 //   - The rack is passed with --override, because it is not known until the pod is scheduled.
 //   - The trap for SIGTERM that scriptPrelude sets stays in place until exec. The shell is process 1, and would ignore
@@ -51,7 +54,8 @@ exec java "$@" -cp ` + kafkaClassPath + ` kafka.Kafka "$file" ${` + envRack + `:
 // because a changed script restarts the pod.
 func startScript(in Input) string {
 	nodeScript := baseStartScript
-	if usesCertificates(in) { // the class brokerconfig.EngineFactory is loaded from TLSDir
+	if usesCertificates(in) {
+		// TLSDir also holds Sluice's SslEngineFactory, the Java class with which Kafka reloads changed certificates.
 		nodeScript = strings.ReplaceAll(nodeScript, kafkaClassPath, kafkaClassPath+":"+brokerconfig.TLSDir)
 	}
 	if in.NeedsNodeAddress {
@@ -65,7 +69,7 @@ func startScript(in Input) string {
 // fields to f.
 func renderKafkaContainer(in Input, f *faultCollector) corev1.Container {
 	template, isFromPool := templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	path := f.specField(in, isFromPool, "template", "kafkaContainer")
+	path := f.poolOrKafkaField(in, isFromPool, "template", "kafkaContainer")
 	requirements := decodeResources(in, f)
 
 	c := corev1.Container{
@@ -168,7 +172,7 @@ const containerName = "kafka"
 // decodeResources decodes a pool's spec.resources. It first checks each quantity on its own, because Kubernetes' decoding
 // error does not say which quantity is invalid.
 func decodeResources(in Input, f *faultCollector) corev1.ResourceRequirements {
-	path, faultsBefore := f.specField(in, true, "resources"), len(f.all)
+	path, faultsBefore := f.poolField(in.Pool, "resources"), len(f.all)
 	rawFields := decodeObject[map[string]apiextensionsv1.JSON](in.Pool.Spec.Resources, path)
 	for _, name := range []string{"limits", "requests"} {
 		rawQuantities, ok := ptr.Deref(rawFields, nil)[name]

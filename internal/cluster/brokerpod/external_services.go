@@ -82,22 +82,23 @@ func HasListenerLabel(labels map[string]string) bool {
 // ExternalServices returns the Services of the external listeners for the given brokers. Any error wraps ErrInvalid.
 //
 // A Service gets annotations and labels from both the listener's configuration and a Service template. If both set a key, the
-// template wins, as in Strimzi (ServiceUtils.createService). The exception is the listeners named in listenersThatWin. For
-// these, the listener's configuration wins, which keeps the behavior of Sluice 0.3.0.
-func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenersThatWin ...string) ([]*corev1.Service, error) {
+// template wins, as in Strimzi (ServiceUtils.createService). For the listeners that the parameter listenersOverridingTemplate
+// names, the listener's configuration wins, which keeps the behavior of Sluice 0.3.0.
+func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenersOverridingTemplate ...string) ([]*corev1.Service, error) {
 	f := &faultCollector{}
-	all := externalServices(kafka, brokers, f, listenersThatWin...)
+	all := externalServices(kafka, brokers, f, listenersOverridingTemplate...)
 	return all, f.err()
 }
 
-func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faultCollector, listenersThatWin ...string) (all []*corev1.Service) {
+func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faultCollector,
+	listenersOverridingTemplate ...string) (all []*corev1.Service) {
 	for _, l := range brokerconfig.Listeners(kafka) {
 		if !brokerconfig.IsExternal(l) {
 			continue
 		}
 		listenerConfig := brokerconfig.ConfigurationOf(l)
 		kafkaTemplate, templateWins :=
-			ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}), !slices.Contains(listenersThatWin, l.Name)
+			ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}), !slices.Contains(listenersOverridingTemplate, l.Name)
 		if HasBootstrapService(l) {
 			template := decodeServiceTemplate(kafkaTemplate.ExternalBootstrapService,
 				f.kafkaTemplateField(kafka, "externalBootstrapService"))
@@ -105,11 +106,13 @@ func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faultCollector, li
 			all = append(all, externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, listenerConfig, serviceConfig))
 		}
 		for _, in := range brokers {
-			entry, _ := listenerConfig.Of(in.Node) // an error would be about the advertised address, which is not needed here
+			// An error would be about the advertised address, which is not needed here.
+			brokerOverrides, _ := listenerConfig.Of(in.Node)
 			poolTemplate := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
-			template := decodeServiceTemplate(cmp.Or(poolTemplate, kafkaTemplate.PerPodService),
-				f.specField(in, poolTemplate != nil, "template", "perPodService"))
-			serviceConfig := withTemplate(entry.ServiceConfiguration, template, templateWins)
+			isFromPool := poolTemplate != nil
+			path := f.poolOrKafkaField(in, isFromPool, "template", "perPodService") // where errors in the template are reported
+			template := decodeServiceTemplate(cmp.Or(poolTemplate, kafkaTemplate.PerPodService), path)
+			serviceConfig := withTemplate(brokerOverrides.ServiceConfiguration, template, templateWins)
 			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, listenerConfig, serviceConfig)
 			s.Spec.Selector[apiv1.LabelPodName] = in.Node.Pod
 			// Kafka sends clients to a broker some seconds before its pod is ready.

@@ -41,7 +41,7 @@ func jvmOptions(in Input, resources corev1.ResourceRequirements, f *faultCollect
 	if userOptions == nil {
 		userOptions = &apiv1.JVMOptions{}
 	}
-	path := f.specField(in, isFromPool, "jvmOptions")
+	path := f.poolOrKafkaField(in, isFromPool, "jvmOptions")
 	xxOptions := readXXOptions(userOptions, path.child("-XX"))
 
 	options := heapSizeOptions(userOptions, xxOptions, resources)
@@ -94,7 +94,8 @@ const HeapWithoutLimit = 1 << 30
 
 // HasDefaultHeap reports whether the user's jvmOptions, which may be nil, leave the size of the heap to Sluice.
 func HasDefaultHeap(userOptions *apiv1.JVMOptions) bool {
-	return userOptions == nil || !setsHeapSize(userOptions, readXXOptions(userOptions, (&faultCollector{}).resourceField("", "", nil)))
+	discardErrors := fieldRef{faults: &faultCollector{}} // invalid -XX options are reported when the pod is rendered
+	return userOptions == nil || !setsHeapSize(userOptions, readXXOptions(userOptions, discardErrors))
 }
 
 func setsHeapSize(userOptions *apiv1.JVMOptions, xxOptions map[string]string) bool {

@@ -25,7 +25,7 @@ func entriesFor(ids ...int) string {
 	return `{"brokers": [` + strings.Join(entries, ",") + `]}`
 }
 
-func TestLoadBalancerIsReportedIfItLacksTheAnnotationsOfOtherBrokers(t *testing.T) {
+func TestAnnotationIsReportedAsMissingIfOnlyOtherLoadBalancersHaveIt(t *testing.T) {
 	for name, tc := range map[string]struct {
 		// brokers has a letter for each ID from 0: with a Load balancer, Going with one, Running without one, or New.
 		brokers, configuration string

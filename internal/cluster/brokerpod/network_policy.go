@@ -64,7 +64,7 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, internalPorts [
 	}
 	var unrestrictedPorts []int32
 	for i, l := range kafka.Spec.Kafka.Listeners {
-		path := f.specField(Input{Kafka: kafka}, false, "listeners").index(i).child("networkPolicyPeers")
+		path := f.kafkaField(kafka, "listeners").index(i).child("networkPolicyPeers")
 		peers := decodeObject[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, path)
 		if peers == nil || len(*peers) == 0 {
 			unrestrictedPorts = append(unrestrictedPorts, int32(l.Port))

@@ -82,7 +82,8 @@ func renderBasePod(in Input, f *faultCollector) *corev1.Pod {
 		},
 	}
 	labels, annotations := applyTemplate(in, &pod.Spec, f)
-	// A template must not set AnnotationStart, which would let every controller start with an empty disk.
+	// AnnotationStart set to "true" permits a controller to format an empty disk and start without the metadata log. A
+	// template must not give that permission to every controller.
 	delete(annotations, apiv1.AnnotationStart)
 	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in), listenerLabels(in))
 	pod.Annotations = merge(annotations, map[string]string{
@@ -102,7 +103,7 @@ func applyTemplate(in Input, spec *corev1.PodSpec, f *faultCollector) (labels, a
 		spec.Affinity = requireNodeLabel(RackKey(in), nil)
 		return nil, nil
 	}
-	path := f.specField(in, isFromPool, "template", "pod")
+	path := f.poolOrKafkaField(in, isFromPool, "template", "pod")
 	spec.Affinity = requireNodeLabel(RackKey(in), decodeObject[corev1.Affinity](t.Affinity, path.child("affinity")))
 	spec.Tolerations = decodeList[corev1.Toleration](t.Tolerations, path.child("tolerations"))
 	spec.TopologySpreadConstraints = decodeList[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, path.child("topologySpreadConstraints"))

@@ -19,7 +19,7 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faultCollector) {
 	const messageFormat = "%s: pods that Sluice creates must meet the restricted Pod Security Standard. " +
 		"Remove this setting, or run the operator with --allow-privileged-pods"
 	_, isFromPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	podField := f.specField(in, isFromPool, "template", "pod")
+	podField := f.poolOrKafkaField(in, isFromPool, "template", "pod")
 	for _, v := range pod.Spec.Volumes {
 		if v.CSI != nil && v.CSI.Driver == hostPathDriver {
 			podField.child("volumes").report(messageFormat, "volume "+v.Name+" is a directory on the node")
@@ -35,7 +35,7 @@ func checkSecurity(in Input, pod *corev1.Pod, f *faultCollector) {
 	withDefaultContainer.Spec.Containers[0].SecurityContext = defaultContainerSecurityContext()
 	podViolations := findViolations(withDefaultContainer)
 	_, isFromPool = templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	containerField := f.specField(in, isFromPool, "template", "kafkaContainer", "securityContext")
+	containerField := f.poolOrKafkaField(in, isFromPool, "template", "kafkaContainer", "securityContext")
 	for _, v := range allViolations {
 		path := containerField
 		if slices.ContainsFunc(podViolations, func(o violation) bool { return o.checkID == v.checkID }) {

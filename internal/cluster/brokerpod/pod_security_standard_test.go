@@ -116,7 +116,7 @@ func TestPodsThatViolateTheRestrictedPodSecurityStandardAreRejected(t *testing.T
 }
 
 // Restrictions that the security contexts of existing clusters lack are added without a restart.
-func TestAddedSecurityDefaultsDoNotChangeThePodRevision(t *testing.T) {
+func TestPodIsNotRestartedWhenSluiceRestrictsItsSecurityContext(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "plain")
 	in = changed(t, in, `{spec: {kafka: {template: {pod: {securityContext: {fsGroup: 1000}}, kafkaContainer: {securityContext: {readOnlyRootFilesystem: true}}}}}}`, "")

@@ -12,7 +12,7 @@ import (
 
 const releasedTemplate = `{spec: {template: {persistentVolumeClaim: {metadata: {labels: {team: shop}, annotations: {backup: daily}}}}}}`
 
-func TestRemovingThePVCTemplateRemovesItsLabelsFromPVCsOfEarlierReleases(t *testing.T) {
+func TestTemplateLabelsAreRemovedFromAPVCThatAnOlderSluiceCreated(t *testing.T) {
 	t.Parallel()
 	live := stored.Objects[corev1.PersistentVolumeClaim](t, stored.Third, "templated-pvc.jsonl")[0]
 	if _, what := brokerpod.ClaimChange(live, claim(t, "", releasedTemplate)); len(what) > 0 {

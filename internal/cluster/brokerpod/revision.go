@@ -81,12 +81,13 @@ func Change(oldPod, newPod *corev1.Pod, configChange string) string {
 // describeEncryptionChange describes a node's step in turning TLS between the nodes on or off, which takes several restarts.
 // The result is empty if the stage is unchanged.
 func describeEncryptionChange(oldStage, newStage brokerconfig.Encryption) string {
+	const stepCount = brokerconfig.Encrypted // the stages are numbered from 0, and this is the last stage
 	switch {
 	case newStage > oldStage:
-		return fmt.Sprintf("the connections between nodes are being encrypted (step %d of %d)", newStage, brokerconfig.Encrypted)
+		return fmt.Sprintf("the connections between nodes are being encrypted (step %d of %d)", newStage, stepCount)
 	case newStage < oldStage:
 		return fmt.Sprintf("the encryption of the connections between nodes is being removed (step %d of %d)",
-			brokerconfig.Encrypted-newStage, brokerconfig.Encrypted)
+			stepCount-newStage, stepCount)
 	}
 	return ""
 }

@@ -134,7 +134,7 @@ func (m *machine) start() (string, error) {
 
 const started = "server.config\n"
 
-func TestControllerFormatsAnEmptyDiskOnlyAfterItsPodGetsTheStartAnnotation(t *testing.T) {
+func TestControllerWaitsForPermissionBeforeFormattingAnEmptyDisk(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "controller")
 	if text, err := m.start(); err == nil || strings.Contains(text, "java") || !strings.Contains(text, "delete the pod") {
@@ -215,7 +215,7 @@ func TestNodeStartsOnlyIfItsLogDirectoriesHaveVolumes(t *testing.T) {
 	})
 }
 
-func TestKafkaDoesNotStartWhileTheStartAnnotationIsFalse(t *testing.T) {
+func TestKafkaDoesNotStartWhileAPodAnnotationForbidsIt(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "full")
 	m.write("/opt/kafka/pod/start", "false")
@@ -230,7 +230,7 @@ func TestKafkaDoesNotStartWhileTheStartAnnotationIsFalse(t *testing.T) {
 	}
 }
 
-func TestRecreatedPodDropsTheStartAnnotationThatAllowsFormattingItsDisk(t *testing.T) {
+func TestRecreatedPodDoesNotInheritThePermissionToFormatItsDisk(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "controller")
 	running := pod(t, in)

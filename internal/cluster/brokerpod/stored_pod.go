@@ -14,8 +14,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Sluice keeps a copy of each node's last valid pod, ConfigMap and PVCs in a ControllerRevision. Names in this file call that
-// copy "accepted". If a pod is deleted while the Kafka or its pool is invalid, the node is recreated from the copy.
+// Sluice keeps a copy of each node's last valid pod, ConfigMap and PVCs in a ControllerRevision. If a pod is deleted while
+// the Kafka or its pool is invalid, the node is recreated from the copy.
 
 // Parts holds the Kubernetes objects of one node.
 type Parts struct {
@@ -106,7 +106,7 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 func Recreated(running *corev1.Pod) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: withoutServerFields(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
 	delete(pod.Annotations, apiv1.AnnotationManualRollingUpdate)
-	delete(pod.Annotations, apiv1.AnnotationStart)
+	delete(pod.Annotations, apiv1.AnnotationStart) // "true" permits a controller to format an empty disk and start
 	pod.Spec.NodeName = ""
 	pod.Spec.EphemeralContainers = nil
 	// The init container that Velero adds to a restored pod would hang: it waits for a file that marks the volumes as

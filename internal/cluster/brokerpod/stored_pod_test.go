@@ -50,7 +50,7 @@ func TestObjectsStoredInAControllerRevisionCanBeReadBack(t *testing.T) {
 	}
 }
 
-func TestPVCReadFromAControllerRevisionLosesItsResourceVersion(t *testing.T) {
+func TestSavedPVCIsRestoredWithoutItsUIDAndResourceVersion(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	want := parts.Claims[0].DeepCopy()
@@ -92,7 +92,7 @@ func TestObjectsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
 	}
 }
 
-func TestRecreatedPodDropsTheFieldsThatKubernetesAdded(t *testing.T) {
+func TestPodIsRecreatedWithoutItsOldUIDNodeNameAndStatus(t *testing.T) {
 	t.Parallel()
 	_, parts := partsOf(t)
 	running := parts.Pod.DeepCopy()

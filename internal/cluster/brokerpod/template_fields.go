@@ -206,11 +206,21 @@ func (p fieldRef) report(format string, args ...any) {
 	p.faults.all = append(p.faults.all, Fault{Kind: p.kind, Name: p.name, Path: p.path, Message: fmt.Sprintf(format, args...)})
 }
 
-// specField returns a handle for reporting faults in a field that both a Kafka and a pool can have. The field is in the
+// poolOrKafkaField returns a handle for reporting faults in a field that both a Kafka and a pool can have. The field is in the
 // pool's spec if isFromPool is true, and in the Kafka's spec.kafka otherwise.
-func (f *faultCollector) specField(in Input, isFromPool bool, path ...string) fieldRef {
+func (f *faultCollector) poolOrKafkaField(in Input, isFromPool bool, path ...string) fieldRef {
 	if isFromPool {
-		return f.resourceField(apiv1.KindKafkaNodePool, in.Pool.Name, field.NewPath("spec", path...))
+		return f.poolField(in.Pool, path...)
 	}
-	return f.resourceField(apiv1.KindKafka, in.Kafka.Name, field.NewPath("spec", append([]string{"kafka"}, path...)...))
+	return f.kafkaField(in.Kafka, path...)
+}
+
+// poolField returns a handle for reporting faults in a field below a pool's spec.
+func (f *faultCollector) poolField(pool *apiv1.KafkaNodePool, path ...string) fieldRef {
+	return f.resourceField(apiv1.KindKafkaNodePool, pool.Name, field.NewPath("spec", path...))
+}
+
+// kafkaField returns a handle for reporting faults in a field below a Kafka's spec.kafka.
+func (f *faultCollector) kafkaField(kafka *apiv1.Kafka, path ...string) fieldRef {
+	return f.resourceField(apiv1.KindKafka, kafka.Name, field.NewPath("spec", append([]string{"kafka"}, path...)...))
 }

@@ -21,8 +21,8 @@ type templateKeys struct {
 	Annotations []string `json:"annotations,omitempty"`
 }
 
-// templateKeysAnnotation returns the annotation that records a template's keys, or nil if the template has no keys.
-func templateKeysAnnotation(labels, annotations map[string]string) map[string]string {
+// recordTemplateKeys returns the annotation that records a template's keys, or nil if the template has no keys.
+func recordTemplateKeys(labels, annotations map[string]string) map[string]string {
 	if len(labels)+len(annotations) == 0 {
 		return nil
 	}
@@ -30,10 +30,10 @@ func templateKeysAnnotation(labels, annotations map[string]string) map[string]st
 	return map[string]string{apiv1.AnnotationTemplateKeys: string(raw)}
 }
 
-// withoutDroppedKeys returns a copy of a live PVC without the keys that were removed from its template, and the names of
+// withoutMetadataRemovedFromTemplate returns a copy of a live PVC without the keys that were removed from its template, and the names of
 // those keys. Sluice's own annotations are kept, because they describe the data on the disk. Nothing is removed if the
 // recorded keys cannot be read.
-func withoutDroppedKeys(live, desired *corev1.PersistentVolumeClaim) (_ *corev1.PersistentVolumeClaim, dropped []string) {
+func withoutMetadataRemovedFromTemplate(live, desired *corev1.PersistentVolumeClaim) (_ *corev1.PersistentVolumeClaim, dropped []string) {
 	var recordedKeys templateKeys
 	pvc, recordedJSON := live.DeepCopy(), live.Annotations[apiv1.AnnotationTemplateKeys]
 	if recordedJSON == desired.Annotations[apiv1.AnnotationTemplateKeys] || json.Unmarshal([]byte(recordedJSON), &recordedKeys) != nil {

@@ -48,7 +48,7 @@ func sampleInput(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) Input {
 // checkNode renders the parts of a node that depend on user input, only to collect their faults in f.
 func checkNode(in Input, f *faultCollector) {
 	renderKafkaContainer(in, f)
-	untemplatedVolumes(in, f)
+	volumesWithoutPlaceholders(in, f)
 	applyTemplate(in, &corev1.PodSpec{}, f)
 	renderPVCs(in, f)
 }
@@ -74,7 +74,7 @@ func checkPorts(in Input, f *faultCollector) {
 	const maxPort = 65535
 	for i, l := range in.Kafka.Spec.Kafka.Listeners {
 		if l.Port < 1 || l.Port > maxPort {
-			f.specField(in, false, "listeners").index(i).child("port").
+			f.kafkaField(in.Kafka, "listeners").index(i).child("port").
 				report("%d is not a valid port: write one from 1 to %d", l.Port, maxPort)
 		}
 	}
@@ -86,7 +86,7 @@ func checkPorts(in Input, f *faultCollector) {
 //   - Storage that lacks the volume on which an existing controller has its metadata log.
 //   - A volume of an unknown type, which would otherwise silently become ephemeral.
 func checkStorage(in Input, f *faultCollector) {
-	path := f.specField(in, true, "storage")
+	path := f.poolField(in.Pool, "storage")
 	disks := brokerconfig.Volumes(in.Pool, in.Node)
 	if len(disks) == 0 {
 		path.report("must have at least one volume: use type %s or %s, or %s with volumes that each have an id",
@@ -112,12 +112,12 @@ func checkMounts(in Input, pod *corev1.Pod, f *faultCollector) {
 	volumeNames := map[string]bool{}
 	for _, v := range pod.Spec.Volumes {
 		if volumeNames[v.Name] {
-			f.specField(in, isFromPool, "template", "pod").report("pod %s would have two volumes named %q: rename one", pod.Name, v.Name)
+			f.poolOrKafkaField(in, isFromPool, "template", "pod").report("pod %s would have two volumes named %q: rename one", pod.Name, v.Name)
 		}
 		volumeNames[v.Name] = true
 	}
 	_, isFromPool = templating.KafkaContainer(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	path := f.specField(in, isFromPool, "template", "kafkaContainer", "volumeMounts")
+	path := f.poolOrKafkaField(in, isFromPool, "template", "kafkaContainer", "volumeMounts")
 	mountPaths := map[string]bool{}
 	for _, m := range pod.Spec.Containers[0].VolumeMounts {
 		if !volumeNames[m.Name] {

@@ -21,7 +21,7 @@ func checkListeners(in Input, f *faultCollector) {
 		if brokerconfig.WhyClosed(l) != "" || l.Configuration == nil || len(l.Configuration.Raw) == 0 {
 			continue
 		}
-		path := f.specField(in, false, "listeners").index(i).child("configuration")
+		path := f.kafkaField(in.Kafka, "listeners").index(i).child("configuration")
 		var c brokerconfig.ListenerConfiguration
 		if err := utiljson.Unmarshal(l.Configuration.Raw, &c); err != nil {
 			path.report("has a value of the wrong type: %s", describeJSONError(err))

@@ -35,7 +35,7 @@ func TestInvalidListenerConfigurationIsReported(t *testing.T) {
 	}
 }
 
-func TestListenerWithIneffectiveSourceRangesOrCertificateIsRejected(t *testing.T) {
+func TestNodePortListenerIsRejectedIfItHasSourceRangesOrACertificateWithoutTLS(t *testing.T) {
 	k := &apiv1.Kafka{}
 	k.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "out", Port: 9094, Type: apiv1.ListenerNodePort, Configuration: &apiextensionsv1.JSON{
 		Raw: []byte(`{"loadBalancerSourceRanges": ["10.0.0.0/8"], "brokerCertChainAndKey": {"secretName": "s", "certificate": "c", "key": "k"}}`),

@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-func TestCheckKafkaAndCheckPoolEachReportTheirOwnInvalidFields(t *testing.T) {
+func TestInvalidFieldIsReportedOnlyForTheResourceThatContainsIt(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		kafka, pool         string

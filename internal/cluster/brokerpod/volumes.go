@@ -36,14 +36,14 @@ func volumeMounts(in Input) []corev1.VolumeMount {
 
 // podVolumes returns all volumes of a node's pod, and reports invalid fields to f.
 func podVolumes(in Input, f *faultCollector) []corev1.Volume {
-	return append(untemplatedVolumes(in, f), templatedVolumes(in, f)...)
+	return append(volumesWithoutPlaceholders(in, f), volumesWithPlaceholders(in, f)...)
 }
 
-// untemplatedVolumes returns all volumes except the templatedVolumes: the node's disks and Sluice's own volumes, followed by
-// the volumes that the user's pod template lists for all nodes alike.
-func untemplatedVolumes(in Input, f *faultCollector) []corev1.Volume {
+// volumesWithoutPlaceholders returns all volumes except the volumesWithPlaceholders: the node's disks and Sluice's own volumes,
+// followed by the volumes that the user's pod template lists for all nodes alike.
+func volumesWithoutPlaceholders(in Input, f *faultCollector) []corev1.Volume {
 	template, isFromPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
-	path := f.specField(in, isFromPool, "template", "pod")
+	path := f.poolOrKafkaField(in, isFromPool, "template", "pod")
 	all := dataVolumes(in, f)
 	tmp := &corev1.EmptyDirVolumeSource{}
 	if template != nil {
@@ -86,7 +86,7 @@ func dataVolumes(in Input, f *faultCollector) []corev1.Volume {
 
 // storageSpecOf returns a disk's entry in the pool's storage spec, and that entry's field path.
 func storageSpecOf(in Input, v brokerconfig.Volume, f *faultCollector) (apiv1.SingleVolume, fieldRef) {
-	path := f.specField(in, true, "storage")
+	path := f.poolField(in.Pool, "storage")
 	storage := in.Pool.Spec.Storage
 	if storage.Type != apiv1.StorageJBOD {
 		return storage.SingleVolume, path
@@ -111,17 +111,18 @@ func additionalVolume(v apiv1.AdditionalVolume, path fieldRef) corev1.Volume {
 	}}
 }
 
-// templatedVolumes returns the user's volumes whose sources have placeholders for the node's ID or pod name, with the
+// volumesWithPlaceholders returns the user's volumes whose sources have placeholders for the node's ID or pod name, with the
 // placeholders filled in. For example, such a volume can mount a different Secret on each node.
-func templatedVolumes(in Input, f *faultCollector) []corev1.Volume {
-	applied, err := templating.ForKafkaNode(in.Kafka, in.Pool)
+func volumesWithPlaceholders(in Input, f *faultCollector) []corev1.Volume {
+	volumeList, err := templating.ForKafkaNode(in.Kafka, in.Pool)
 	if err != nil {
-		f.resourceField(applied.Kind, applied.Name, field.NewPath(applied.Path)).report("%v", err)
+		// Even after an error, volumeList names the resource and the field that hold the invalid list.
+		f.resourceField(volumeList.Kind, volumeList.Name, field.NewPath(volumeList.Path)).report("%v", err)
 		return nil
 	}
 	node := templating.Node{ID: int64(in.Node.ID), PodName: in.Node.Pod}
 	var all []corev1.Volume
-	for _, v := range applied.Volumes {
+	for _, v := range volumeList.Volumes {
 		all = append(all, templating.Expand(v, node))
 	}
 	return all

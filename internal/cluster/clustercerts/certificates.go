@@ -24,8 +24,8 @@ func clientsCAName(cluster string) string { return cluster + "-clients-ca" }
 // issuedSecretName returns the name of the Secret to which cert-manager writes a generated CA.
 func issuedSecretName(ca string) string { return ca + "-issued" }
 
-// publishedSecretName returns the name of the Secret that has a CA's certificates but not its key, as in Strimzi.
-func publishedSecretName(ca string) string { return ca + "-cert" }
+// caCertSecretName returns the name of the Secret that has a CA's certificates but not its key, as in Strimzi.
+func caCertSecretName(ca string) string { return ca + "-cert" }
 
 func selfSignedIssuerName(cluster string) string { return cluster + "-self-signed" }
 
@@ -34,8 +34,8 @@ type certificate struct {
 	desired *certmanagerv1.Certificate
 	// live is the observed Certificate; nil if there is none.
 	live *certmanagerv1.Certificate
-	// inSecret is the certificate that is currently in the Secret, or nil if the Secret has no usable certificate.
-	inSecret *certSummary
+	// issuedCert is the certificate that is currently in the Secret, or nil if the Secret has no usable certificate.
+	issuedCert *certSummary
 	// isForNode is true if a Kafka node uses the certificate. isFromClusterCA is true if the cluster CA signs it.
 	isForNode, isFromClusterCA bool
 	// node is the node that uses the certificate. It is set only if isForNode is true.
@@ -69,20 +69,21 @@ func (c *cluster) desiredIssuers(clientsCA *authority) []*certmanagerv1.Issuer {
 	return issuers
 }
 
-// desiredCertificates returns the certificates of the CAs, the operators and the nodes, each with its observed state.
+// desiredCertificates returns the certificates of the two CAs, of Sluice's operator, of Strimzi's user operator and of the
+// nodes, each with its observed state.
 func (c *cluster) desiredCertificates() []*certificate {
 	name := c.Kafka.Name
 	clusterLifetime, clientsLifetime := lifetimeOf(c.Kafka.Spec.ClusterCA), lifetimeOf(c.Kafka.Spec.ClientsCA)
 	all := slices.DeleteFunc([]*certificate{
-		c.caCertificate(clusterCAName(name), clusterLifetime.orTenYears()),
-		c.caCertificate(clientsCAName(name), clientsLifetime.orTenYears()),
+		c.caCertificate(clusterCAName(name), clusterLifetime.tenYearsIfUnset()),
+		c.caCertificate(clientsCAName(name), clientsLifetime.tenYearsIfUnset()),
 		c.withObservedState(c.newClientCertificate(name+"-cluster-operator", "operator",
 			brokerpod.OperatorCertificate(name), clusterLifetime), false),
 	}, func(cert *certificate) bool { return c.isUserProvided[cert.desired.Name] })
 	if c.Kafka.Spec.HasUserOperator() {
 		// Strimzi's user operator reads its certificate only when it starts, so the certificate is long-lived by default.
 		all = append(all, c.withObservedState(c.newClientCertificate(userOperatorCertificateName(name), "user-operator",
-			userOperatorSecretNames(name)[0], clusterLifetime.orTenYears()), false))
+			userOperatorSecretNames(name)[0], clusterLifetime.tenYearsIfUnset()), false))
 	}
 	for _, n := range c.Nodes {
 		names, qualifiedNames := c.serverNames(n)
@@ -166,7 +167,7 @@ func (c *cluster) withObservedState(desired *certmanagerv1.Certificate, isForNod
 	if isForNode {
 		certEntry, keyEntry = certmanagerv1.CertificateOutputFormatCombinedPEMKey, certmanagerv1.CertificateOutputFormatCombinedPEMKey
 	}
-	cert.inSecret = readCertSummary(c.secretData(desired.Spec.SecretName, certEntry), c.secretData(desired.Spec.SecretName, keyEntry))
+	cert.issuedCert = readCertSummary(c.secretData(desired.Spec.SecretName, certEntry), c.secretData(desired.Spec.SecretName, keyEntry))
 	return cert
 }
 

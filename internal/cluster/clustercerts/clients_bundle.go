@@ -12,30 +12,30 @@ import (
 // The Secret can hold several CAs with their chains: in its primary entry ca.crt, and in further entries such as ca-old.crt.
 // Brokers trust only the CA at the bottom of each chain.
 
-// readClientsBundle reads the clients CAs into a.knownCAs, the candidates for the brokers' trust store. It reads ca.crt
-// first, and then every other *.crt entry. If an entry has no readable CA, the CAs that the nodes currently trust are kept
-// as well.
+// readClientsBundle reads the clients CAs into a.trustCandidates, from which the brokers' trust store is later chosen. It reads
+// ca.crt first, and then every other *.crt entry. If an entry has no readable CA, the CAs that the nodes currently trust are
+// kept as well.
 func (c *cluster) readClientsBundle(a *authority) {
-	s := c.Secrets[publishedSecretName(a.name)]
+	s := c.Secrets[caCertSecretName(a.name)]
 	if s == nil {
 		return
 	}
 	primaryCAs := readCAs(s.Data[entryCACert])
 	damaged := len(primaryCAs) == 0
-	a.knownCAs, a.ignoredRoots = bottomCAs(primaryCAs, nil)
+	a.trustCandidates, a.ignoredRoots = bottomCAs(primaryCAs, nil)
 	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
-		if key == entryCACert || !strings.HasSuffix(key, ".crt") || len(a.knownCAs) >= maxCertificatesInBundle {
+		if key == entryCACert || !strings.HasSuffix(key, ".crt") || len(a.trustCandidates) >= maxCertificatesInBundle {
 			continue
 		}
 		entry := readCAs(s.Data[key])
 		damaged = damaged || len(entry) == 0
 		bottom, ignored := bottomCAs(entry, primaryCAs)
-		a.knownCAs = append(a.knownCAs, bottom...)
+		a.trustCandidates = append(a.trustCandidates, bottom...)
 		a.ignoredRoots = append(a.ignoredRoots, ignored...)
 	}
-	a.knownCAs = a.knownCAs[:min(len(a.knownCAs), maxCertificatesInBundle)]
+	a.trustCandidates = a.trustCandidates[:min(len(a.trustCandidates), maxCertificatesInBundle)]
 	if damaged {
-		a.knownCAs = append(a.knownCAs, a.trustedNow...)
+		a.trustCandidates = append(a.trustCandidates, a.currentTrust...)
 	}
 }
 
@@ -62,18 +62,19 @@ func bottomCAs(entry, primaryCAs []*x509.Certificate) (bottom, ignored []*x509.C
 	return bottom, ignored
 }
 
-// observeWithoutKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
+// observeCAWithoutPrivateKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
 // certificate.
-func (c *cluster) observeWithoutKey(a *authority) {
-	bundle := readCAs(c.secretData(publishedSecretName(a.name), entryCACert))
+func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
+	bundle := readCAs(c.secretData(caCertSecretName(a.name), entryCACert))
 	bottom, _ := bottomCAs(bundle, nil)
 	if len(bottom) == 0 {
-		a.knownCAs = slices.Clone(a.trustedNow) // keep the trusted CAs until the user has repaired the Secret
+		a.trustCandidates = slices.Clone(a.currentTrust) // keep the trusted CAs until the user has repaired the Secret
 		return
 	}
 	a.userChain = slices.Concat(bottom[:1], chainAbove(bottom[0], bundle))
-	if a.currentSigner != nil && c.isKeyOmitted(a) && !containsCA(slices.Concat(a.knownCAs, bundle), a.currentSigner.ca) {
-		a.currentSigner = nil // the user has removed the CA, so the operator's copy of its key must stop signing
+	if a.currentSigner != nil && c.isKeyOmitted(a) && !containsCA(slices.Concat(a.trustCandidates, bundle), a.currentSigner.ca) {
+		// Sluice signs with its own copy of the CA's key pair. The user has removed that CA, so the copy must stop signing.
+		a.currentSigner = nil
 	}
 }
 
@@ -82,13 +83,13 @@ func (c *cluster) isKeyOmitted(a *authority) bool {
 	return !c.hasPrivateKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
 }
 
-// ignoredRootWarning warns about a root CA in the user's Secret that the brokers do not trust. See bottomCAs.
-func (a *authority) ignoredRootWarning() Warning {
-	i := slices.IndexFunc(a.ignoredRoots, func(ca *x509.Certificate) bool { return !containsCA(a.trustedNext, ca) })
+// untrustedRootCAWarning warns about a root CA in the user's Secret that the brokers do not trust. See bottomCAs.
+func (a *authority) untrustedRootCAWarning() Warning {
+	i := slices.IndexFunc(a.ignoredRoots, func(ca *x509.Certificate) bool { return !containsCA(a.desiredTrust, ca) })
 	if i < 0 {
 		return Warning{}
 	}
 	return Warning{"ClientsCAIgnored", fmt.Sprintf("brokers do not trust the root CA %s in Secret %s, because it may be the top of an incomplete chain in the same entry: "+
 		"complete that chain, or, if the root signs users' certificates, move it to an entry of its own, such as ca-old.crt",
-		formatSubject(a.ignoredRoots[i]), publishedSecretName(a.name))}
+		formatSubject(a.ignoredRoots[i]), caCertSecretName(a.name))}
 }

@@ -70,7 +70,7 @@ func TestUserProvidedClientsCAIsTrustedWithoutItsKey(t *testing.T) {
 	}
 }
 
-func TestEveryClientsCAOfABundleIsTrustedUntilItIsRemoved(t *testing.T) {
+func TestBrokersTrustEachCAUntilItIsRemovedFromTheBundle(t *testing.T) {
 	t.Parallel()
 	for name, hasKey := range map[string]bool{"the next CA has a key": true, "the next CA has no key": false} {
 		t.Run(name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestEveryClientsCAOfABundleIsTrustedUntilItIsRemoved(t *testing.T) {
 	}
 }
 
-func TestRootOfAnIncompleteClientsCAChainIsNotTrusted(t *testing.T) {
+func TestBrokersDoNotTrustTheRootIfAnIntermediateCAIsMissing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	root := w.below(nil, "root", newKey(), 20)
@@ -117,7 +117,7 @@ func TestRootOfAnIncompleteClientsCAChainIsNotTrusted(t *testing.T) {
 	w.wantReasons("ClientsCAIgnored")
 }
 
-func TestIntermediateClientsCAStaysTrustedIfOverwrittenWithItsRootCertificate(t *testing.T) {
+func TestBrokersKeepTrustingAnIntermediateCAIfItsSecretHasOnlyTheRoot(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 5)
 	root := w.below(nil, "root", newKey(), 20)

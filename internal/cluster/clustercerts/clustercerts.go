@@ -145,13 +145,13 @@ func Decide(in Input) Decision {
 	if trust := c.trustConfigMap(clusterCA, clientsCA); trust != nil {
 		d.Objects = append(d.Objects, trust)
 	}
-	d.ClientsTrust = string(c.secretData(publishedSecretName(clusterCA.name), entryCACert))
+	d.ClientsTrust = string(c.secretData(caCertSecretName(clusterCA.name), entryCACert))
 	if len(trustedByClients) > 0 {
 		d.ClientsTrust = string(encodeCertificates(trustedByClients...))
 	}
 	d.Owned, d.Unused, d.Unverified = c.secretsToAdopt(), c.unusedObjects(clientsCA), c.secretsRejectedByClients(trustedByClients)
 	d.CoversExternalHosts = c.externalHostCoverage()
-	d.Warnings = slices.Concat(c.warnings(c.unverifiedSecrets(trustedByClients), clusterCA, clientsCA),
+	d.Warnings = slices.Concat(c.warnings(c.secretsWithUntrustedIssuer(trustedByClients), clusterCA, clientsCA),
 		constraintWarnings, []Warning{issuerWarning})
 	d.Warnings = slices.DeleteFunc(d.Warnings, func(w Warning) bool { return w.Message == "" })
 	c.copyListenerCertificates(&d)
@@ -165,7 +165,7 @@ func Decide(in Input) Decision {
 // names.
 func NamesOfCAs(cluster string) []string {
 	clusterCA, clientsCA := clusterCAName(cluster), clientsCAName(cluster)
-	return []string{clusterCA, publishedSecretName(clusterCA), clientsCA, publishedSecretName(clientsCA)}
+	return []string{clusterCA, caCertSecretName(clusterCA), clientsCA, caCertSecretName(clientsCA)}
 }
 
 // cluster holds the Input and the values that Decide derives from it.

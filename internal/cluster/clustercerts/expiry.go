@@ -26,8 +26,8 @@ type certGroup struct {
 	issuer string
 	// certManagerError is cert-manager's error message for one of the certificates.
 	certManagerError string
-	// minQuoteLength is the number of characters of certManagerError that are kept even if the warning gets too long.
-	minQuoteLength int
+	// errorLengthToKeep is the number of characters of certManagerError that are kept even if the warning gets too long.
+	errorLengthToKeep int
 }
 
 func (c *cluster) groupByState() map[certState]*certGroup {
@@ -39,8 +39,8 @@ func (c *cluster) groupByState() map[certState]*certGroup {
 			group.issuer = cert.desired.Spec.IssuerRef.Kind + " " + cert.desired.Spec.IssuerRef.Name
 		}
 		group.secrets = append(group.secrets, cert.desired.Spec.SecretName)
-		if cert.inSecret != nil && (group.firstExpiry.IsZero() || cert.inSecret.notAfter.Before(group.firstExpiry)) {
-			group.firstExpiry = cert.inSecret.notAfter
+		if cert.issuedCert != nil && (group.firstExpiry.IsZero() || cert.issuedCert.notAfter.Before(group.firstExpiry)) {
+			group.firstExpiry = cert.issuedCert.notAfter
 		}
 		if group.certManagerError == "" && cert.live != nil && state != certValid {
 			group.certManagerError = describeCertManagerError(cert.live)
@@ -49,17 +49,18 @@ func (c *cluster) groupByState() map[certState]*certGroup {
 	return groups
 }
 
-// firstExpiry returns the earliest expiry among the cluster's certificates and the chains of its user-provided CAs.
+// firstExpiry returns the earliest expiry among the cluster's certificates, the CAs in their chains, and the chains of its
+// user-provided CAs.
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 	for _, cert := range c.certificates {
-		if cert.inSecret != nil {
-			first = earlier(first, cert.effectiveExpiry())
+		if cert.issuedCert != nil {
+			first = earlier(first, cert.firstExpiryInChain())
 		}
 	}
 	for _, a := range authorities {
 		first = earlier(first, earliestExpiry(a.userChain))
-		if a.nextSigner != nil && a.isUserProvided {
-			first = earlier(first, earliestExpiry(a.nextSigner.chain()))
+		if a.desiredSigner != nil && a.isUserProvided {
+			first = earlier(first, earliestExpiry(a.desiredSigner.chain()))
 		}
 	}
 	return first
@@ -67,7 +68,7 @@ func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 
 // stateOf classifies a certificate, and schedules a requeue for the time at which its state will change.
 func (c *cluster) stateOf(cert *certificate) certState {
-	if cert.inSecret == nil {
+	if cert.issuedCert == nil {
 		// cert-manager needs a few seconds to issue a certificate, so a recently requested one does not count as missing.
 		waitingSince := c.Now
 		if cert.live != nil {
@@ -83,11 +84,11 @@ func (c *cluster) stateOf(cert *certificate) certState {
 	due := renewalTime(cert)
 	// A renewal may take a while. It counts as overdue after an hour, or after a tenth of the time between the renewal time
 	// and the expiry if that is shorter.
-	overdueAt := due.Add(min(time.Hour, cert.inSecret.notAfter.Sub(due)/10))
+	overdueAt := due.Add(min(time.Hour, cert.issuedCert.notAfter.Sub(due)/10))
 	c.recheckAt(overdueAt)
-	c.recheckAt(cert.inSecret.notAfter)
+	c.recheckAt(cert.issuedCert.notAfter)
 	switch {
-	case !c.Now.Before(cert.inSecret.notAfter):
+	case !c.Now.Before(cert.issuedCert.notAfter):
 		return certExpired
 	case !c.Now.Before(overdueAt):
 		return certOverdue
@@ -117,16 +118,16 @@ func issuingCondition(live *certmanagerv1.Certificate) *certmanagerv1.Certificat
 // if that status describes the certificate that is in the Secret. Otherwise the time is computed from spec.renewBefore, or
 // from cert-manager's default of renewing when a third of the lifetime is left.
 func renewalTime(cert *certificate) time.Time {
-	lifetime := cert.inSecret.notAfter.Sub(cert.inSecret.notBefore)
+	lifetime := cert.issuedCert.notAfter.Sub(cert.issuedCert.notBefore)
 	if cert.live == nil {
-		return cert.inSecret.notAfter.Add(-lifetime / 3)
+		return cert.issuedCert.notAfter.Add(-lifetime / 3)
 	}
 	status := cert.live.Status
-	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.inSecret.notAfter) {
+	if status.RenewalTime != nil && status.NotAfter != nil && status.NotAfter.Time.Equal(cert.issuedCert.notAfter) {
 		return status.RenewalTime.Time
 	}
 	if before := cert.live.Spec.RenewBefore; before != nil && before.Duration > 0 && before.Duration < lifetime {
-		return cert.inSecret.notAfter.Add(-before.Duration)
+		return cert.issuedCert.notAfter.Add(-before.Duration)
 	}
-	return cert.inSecret.notAfter.Add(-lifetime / 3)
+	return cert.issuedCert.notAfter.Add(-lifetime / 3)
 }

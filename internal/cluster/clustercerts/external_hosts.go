@@ -36,6 +36,7 @@ func canonicalHost(host string) string {
 // Covers reports whether a node's Secret, which may be nil, has a certificate that was issued for a host.
 func Covers(s *corev1.Secret, host string) bool {
 	combined := cmp.Or(s, &corev1.Secret{}).Data[certmanagerv1.CertificateOutputFormatCombinedPEMKey]
+	// The combined PEM file holds both the certificate and its private key.
 	summary := readCertSummary(combined, combined)
 	return summary != nil && summary.hasHost(canonicalHost(host))
 }
@@ -61,7 +62,7 @@ func (c *cluster) usesCustomIssuer(n nodepool.Node) bool { return c.customIssuer
 func (c *cluster) externalHostCoverage() map[int32]bool {
 	bySecret := map[string]*certSummary{}
 	for _, cert := range c.certificates {
-		bySecret[cert.desired.Spec.SecretName] = cert.inSecret
+		bySecret[cert.desired.Spec.SecretName] = cert.issuedCert
 	}
 	covers := map[int32]bool{}
 	for _, n := range c.Nodes {

@@ -29,7 +29,7 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	var expiring []*certificate
 	var longestLived *certificate
 	for _, cert := range c.certificates {
-		if !cert.isFromCustomIssuer() || cert.inSecret == nil {
+		if !cert.isFromCustomIssuer() || cert.issuedCert == nil {
 			continue
 		}
 		if c.isLimitedByExpiringCA(cert) {
@@ -42,12 +42,12 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	if len(expiring) == 0 {
 		return nil, Warning{}
 	}
-	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.effectiveExpiry().Compare(b.effectiveExpiry()) })
+	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.firstExpiryInChain().Compare(b.firstExpiryInChain()) })
 	ca := firstToExpire(probe.chain)
 	subject := "the CA " + formatSubject(ca) + " of " + c.customIssuer.Kind + " " + c.customIssuer.Name
 	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
 	// not have. Requesting the probe again would make them reject the probe too.
-	if probe.isVerifiedBy(trusted) && len(c.unverifiedSecrets(trusted)) > 0 {
+	if probe.mayBeVerifiedBy(trusted) && len(c.secretsWithUntrustedIssuer(trusted)) > 0 {
 		return nil, c.expiryWarning(subject, ca.NotAfter, "Sluice requests new certificates once clients get the issuer's new CA, as the warning InvalidIssuer describes")
 	}
 
@@ -56,7 +56,7 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	var reissue []*certmanagerv1.Certificate
 	for _, cert := range expiring {
 		// The certificate has an older chain if another certificate was requested later and came with a longer-lived chain.
-		hasOlderChain := cert.effectiveExpiry().Before(earliestExpiry(longestLived.chain)) &&
+		hasOlderChain := cert.firstExpiryInChain().Before(earliestExpiry(longestLived.chain)) &&
 			c.lastRequestTime(cert).Before(c.lastRequestTime(longestLived))
 		isProbeDue := cert == probe && !c.Now.Before(retryAt)
 		if (hasOlderChain || isProbeDue) && cert.live != nil && !c.isBeingIssued(cert.live) {

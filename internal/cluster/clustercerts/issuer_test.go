@@ -66,7 +66,7 @@ func TestCustomIssuerSignsOnlyTheCertificatesThatClientsSee(t *testing.T) {
 	}
 }
 
-func TestClientsGetTheConfiguredCAOfACustomIssuer(t *testing.T) {
+func TestTrustBundleContainsTheCAThatIsConfiguredForTheIssuer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 12)
 	corporate := corporateIssuer(w)
@@ -121,7 +121,7 @@ func TestCertificateIsUnverifiedIfItsIssuerReturnsNeitherCANorChain(t *testing.T
 }
 
 // Applications that read the CAs before the issuer has signed anything would refuse the brokers.
-func TestClientTrustBundleIsNotPublishedWithoutTheCAOfACustomIssuer(t *testing.T) {
+func TestTrustBundleIsWithheldUntilTheCustomIssuerHasSignedACertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "corporate"}

@@ -31,14 +31,15 @@ const (
 // whose private key is present. It is kept small, because a summary is cached for every node.
 type certSummary struct {
 	notBefore, notAfter time.Time
-	// signerID identifies the CA that signed the certificate. It equals the result of identityOf for that CA.
+	// signerID identifies the CA that signed the certificate. It equals the result of identityOf for that CA, and serves for
+	// exact comparisons with the cluster CA.
 	signerID [sha256.Size]byte
 	// intermediatesExpiry is the earliest expiry among the intermediate CAs that are sent with the certificate, or zero if
 	// none are sent.
 	intermediatesExpiry time.Time
-	// signers identifies the issuer of the certificate, followed by the issuers of the intermediate CAs that are sent with
-	// it. A client must trust one of these issuers.
-	signers []signer
+	// chainSigners serves to verify the chain as a client does. It has the CA that signed the certificate, followed by the CA
+	// that signed each intermediate CA that is sent with the certificate. A client must trust one of these CAs.
+	chainSigners []signer
 	// hostHashes are the hashes of the certificate's DNS names and IP addresses.
 	hostHashes []uint64
 }
@@ -81,9 +82,9 @@ func readCertSummary(certificate, key []byte) *certSummary {
 			signerID: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
 		summary.hostHashes = hostHashesOf(c)
 		intermediates := withoutRoot(chainAbove(c, readCAs(certificate)))
-		summary.intermediatesExpiry, summary.signers = earliestExpiry(intermediates), []signer{signerOf(c)}
+		summary.intermediatesExpiry, summary.chainSigners = earliestExpiry(intermediates), []signer{signerOf(c)}
 		for _, ca := range intermediates {
-			summary.signers = append(summary.signers, signerOf(ca))
+			summary.chainSigners = append(summary.chainSigners, signerOf(ca))
 		}
 	}
 	summaryCache.Add(hashes, summary)
@@ -96,6 +97,7 @@ func IsUsable(s *corev1.Secret, now time.Time) bool {
 		return false
 	}
 	combined := s.Data[certmanagerv1.CertificateOutputFormatCombinedPEMKey]
+	// The combined PEM file holds both the certificate and its private key.
 	summary := readCertSummary(combined, combined)
 	return summary != nil && now.Before(summary.notAfter)
 }

@@ -52,10 +52,10 @@ func inDays(days int64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(days) * day}
 }
 
-// orTenYears returns l if the user has set it. Otherwise it returns a long default for certificates that are rarely
-// reloaded, such as CA certificates: valid for ten years, and renewed after five. Clients can thus keep using a CA
-// certificate for at least five years after they have read it.
-func (l lifetime) orTenYears() lifetime {
+// tenYearsIfUnset returns l if the user has set it. Otherwise it returns a long default for certificates that applications
+// typically read only at startup, such as CA certificates: valid for ten years, and renewed after five. Clients can thus keep
+// using a CA certificate for at least five years after they have read it.
+func (l lifetime) tenYearsIfUnset() lifetime {
 	if l.duration != nil {
 		return l
 	}

@@ -60,7 +60,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		// A copy is deleted only while all pods are ready, because a missing pod may be recreated with its previous mounts.
-		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.hasOperatorLabels(unused[name]) && !c.Mounted[name] && c.NodesReady {
+		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.hasSluiceLabels(unused[name]) && !c.Mounted[name] && c.NodesReady {
 			d.Unused = append(d.Unused, unused[name])
 		}
 	}

@@ -21,6 +21,9 @@ import (
 //
 // Constraints can come from a cluster CA that the user provides, or from the CA of the custom issuer: a cert-manager issuer
 // that the user has named in the Kafka for the certificates that brokers present to clients.
+//
+// cert.desired and cert.live are the desired and the existing Certificate resource. cert.issuedCert is the X.509 certificate
+// that cert-manager has issued for that resource.
 
 const reasonNamesForbidden = "CertificateNamesForbidden"
 
@@ -41,20 +44,20 @@ func (c *cluster) applyNameConstraints(clusterCA *authority) []Warning {
 		}
 	}
 	if !c.hasCustomIssuerSigned() {
-		c.keepRequestedHosts(fromIssuer)
+		c.omitNewHosts(fromIssuer)
 	}
 	return []Warning{c.removeForbiddenHosts(fromClusterCA, clusterCA.signerChains(), "your own CA"),
 		c.removeForbiddenHosts(fromIssuer, issuerChains, "your issuer's CA")}
 }
 
-// keepRequestedHosts keeps new hosts out of the Certificates of running brokers. It is called while no Secret has a
-// certificate from the custom issuer. The issuer's name constraints are known only from such Secrets, so any new host might
-// be forbidden.
-func (c *cluster) keepRequestedHosts(group []*certificate) {
+// omitNewHosts removes from the desired Certificates of running brokers all hosts that the existing Certificates do not
+// have yet. It is called while no Secret has a certificate from the custom issuer. The issuer's name constraints are known
+// only from such Secrets, so any new host might be forbidden.
+func (c *cluster) omitNewHosts(group []*certificate) {
 	for _, cert := range group {
 		if cert.live != nil && c.Mounted[cert.desired.Spec.SecretName] {
-			requested := hostsIn(cert.live)
-			cert.removeHosts(slices.DeleteFunc(hostsIn(cert.desired), func(host string) bool { return slices.Contains(requested, host) }))
+			existing := hostsIn(cert.live)
+			cert.removeHosts(slices.DeleteFunc(hostsIn(cert.desired), func(host string) bool { return slices.Contains(existing, host) }))
 		}
 	}
 }
@@ -64,7 +67,7 @@ func (c *cluster) keepRequestedHosts(group []*certificate) {
 // "your own CA".
 func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certificate, caDescription string) Warning {
 	subject := "the name constraints of " + caDescription + " forbid "
-	if cert := c.findServedViolation(group); cert != nil {
+	if cert := c.firstCertIfAllHaveForbiddenHosts(group); cert != nil {
 		return Warning{reasonNamesForbidden, subject + words.List(hostsForbiddenBy(cert.chain, hostsIn(cert.live)), words.Few) +
 			", so clients that check them refuse the nodes' certificates. When no client uses these names, have all nodes' certificates issued without them: " +
 			words.Kubectl("delete", "certificate", []string{cert.live.Name}, c.Kafka.Namespace)}
@@ -77,7 +80,7 @@ func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certi
 		}
 		forbiddenInternal := hostsForbiddenBy(chain, c.neededInternalHosts(cert))
 		cert.violatesConstraints = len(forbiddenInternal) > 0 ||
-			cert.inSecret != nil && slices.ContainsFunc(forbiddenHosts, cert.inSecret.hasHost)
+			cert.issuedCert != nil && slices.ContainsFunc(forbiddenHosts, cert.issuedCert.hasHost)
 		for _, host := range forbiddenHosts {
 			if slices.Contains(forbiddenInternal, host) || slices.Contains(c.externalHosts(cert.node), host) {
 				neededByClients = append(neededByClients, host)
@@ -102,15 +105,15 @@ func (d Decision) Forbids(host string) bool {
 	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
-// findServedViolation checks whether every running node already serves a certificate with a forbidden host, not counting the
+// firstCertIfAllHaveForbiddenHosts checks whether every running node already serves a certificate with a forbidden host, not counting the
 // needed internal hosts. If so, it returns the first of these certificates, and otherwise nil.
 //
 // Such hosts are kept until the user removes them, because some clients may be using them: a client does not check the
 // constraints of CAs above the CA that it trusts.
-func (c *cluster) findServedViolation(group []*certificate) *certificate {
+func (c *cluster) firstCertIfAllHaveForbiddenHosts(group []*certificate) *certificate {
 	var first *certificate
 	for _, cert := range group {
-		if cert.inSecret == nil || !c.Mounted[cert.desired.Spec.SecretName] {
+		if cert.issuedCert == nil || !c.Mounted[cert.desired.Spec.SecretName] {
 			continue
 		}
 		if cert.live == nil {
@@ -132,7 +135,7 @@ func (c *cluster) findServedViolation(group []*certificate) *certificate {
 // returns the forbidden hosts of the first such node. It returns nil for a CA that has already signed a certificate of the
 // cluster.
 func (c *cluster) hostsForbiddenByNewCA(a *authority) []string {
-	if a.trustFile != brokerconfig.FileClusterCA || c.isInUse(a.userPair.ca) {
+	if !a.isClusterCA() || c.isInUse(a.providedKeyPair.ca) {
 		return nil
 	}
 	for _, n := range c.Nodes {
@@ -146,7 +149,7 @@ func (c *cluster) hostsForbiddenByNewCA(a *authority) []string {
 // isInUse reports whether a CA has signed one of the cluster's certificates.
 func (c *cluster) isInUse(ca *x509.Certificate) bool {
 	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
-		return cert.isFromClusterCA && cert.inSecret != nil && cert.inSecret.signerID == identityOf(ca)
+		return cert.isFromClusterCA && cert.issuedCert != nil && cert.issuedCert.signerID == identityOf(ca)
 	})
 }
 

@@ -20,7 +20,7 @@ func (c *cluster) secretsToAdopt() []*corev1.Secret {
 	var adopted []*corev1.Secret
 	for _, cert := range c.certificates {
 		s := c.Secrets[cert.desired.Spec.SecretName]
-		if s == nil || !c.hasOperatorLabels(s) || s.Annotations[certmanagerv1.CertificateNameKey] != cert.desired.Name ||
+		if s == nil || !c.hasSluiceLabels(s) || s.Annotations[certmanagerv1.CertificateNameKey] != cert.desired.Name ||
 			slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
 				// cert-manager makes the Certificate the owner if it runs with --enable-certificate-owner-ref.
 				return o.UID == c.Kafka.UID || o.Kind == certmanagerv1.CertificateKind
@@ -45,7 +45,7 @@ func (c *cluster) secretsToAdopt() []*corev1.Secret {
 //   - The Issuer of a clients CA that has no key, because that Issuer would sign with a CA that the brokers do not trust.
 func (c *cluster) unusedObjects(clientsCA *authority) []Object {
 	var unused []Object
-	if issuer := c.Issuers[clientsCA.name]; issuer != nil && c.hasOperatorLabels(issuer) && clientsCA.cannotSign() {
+	if issuer := c.Issuers[clientsCA.name]; issuer != nil && c.hasSluiceLabels(issuer) && clientsCA.cannotSign() {
 		unused = append(unused, issuer)
 	}
 	needed, hasCertificate := c.neededSecrets(), map[string]bool{}
@@ -65,8 +65,8 @@ func (c *cluster) unusedObjects(clientsCA *authority) []Object {
 	return unused
 }
 
-// neededSecrets returns the set of the Secrets that the nodes and the user operator need. Listener certificates count as
-// needed while any pod is not ready, because a missing pod may be recreated with its previous mounts.
+// neededSecrets returns the set of the Secrets that the nodes and Strimzi's user operator need. Listener certificates count
+// as needed while any pod is not ready, because a missing pod may be recreated with its previous mounts.
 func (c *cluster) neededSecrets() map[string]bool {
 	needed := map[string]bool{}
 	if c.Kafka.Spec.HasUserOperator() {
@@ -82,17 +82,17 @@ func (c *cluster) neededSecrets() map[string]bool {
 	return needed
 }
 
-// isDeletableIfUnused reports whether the operator created an object for a node or for the user operator. Only such objects
+// isDeletableIfUnused reports whether Sluice created an object for a node or for Strimzi's user operator. Only such objects
 // are deleted when they become unused. As a precaution, the objects of nodes are kept while the list of nodes is empty.
 func (c *cluster) isDeletableIfUnused(o metav1.Object) bool {
 	isForNode := len(c.Nodes) > 0 && o.GetLabels()[apiv1.LabelPodName] != ""
 	isForUserOperator := o.GetName() == userOperatorCertificateName(c.Kafka.Name) ||
 		slices.Contains(userOperatorSecretNames(c.Kafka.Name), o.GetName())
-	return c.hasOperatorLabels(o) && (isForNode || isForUserOperator)
+	return c.hasSluiceLabels(o) && (isForNode || isForUserOperator)
 }
 
-// hasOperatorLabels reports whether an object has the labels that the operator puts on the objects of this cluster.
-func (c *cluster) hasOperatorLabels(o metav1.Object) bool {
+// hasSluiceLabels reports whether an object has the labels that Sluice puts on the objects of this cluster.
+func (c *cluster) hasSluiceLabels(o metav1.Object) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelCluster] == c.Kafka.Name && labels[apiv1.LabelManagedBy] == apiv1.FieldManager
 }

@@ -12,12 +12,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"software.sslmate.com/src/go-pkcs12"
 
-	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // This file builds the two Secrets of each CA: the signing Secret, which has the private key, and the published Secret, from
-// which clients read the CA certificates.
+// which clients read the CA certificates. Both are built from the CA's desired state: desiredSigner is the key pair that
+// should sign, and desiredTrust lists all CA certificates that the nodes should trust.
 //
 // The Kafka can also name a custom issuer: a cert-manager issuer of the user, which signs the certificates that brokers
 // present to clients. The CAs of that issuer are published together with the cluster CA.
@@ -46,19 +46,19 @@ const (
 // signingSecret returns the Secret with the key pair that signs from now on, or nil if there is none yet. Strimzi's user
 // operator signs with the same key.
 func (c *cluster) signingSecret(a *authority) *corev1.Secret {
-	if a.nextSigner == nil {
+	if a.desiredSigner == nil {
 		return nil
 	}
 	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, c.signingSecretName(a.name)), Data: map[string][]byte{
-		corev1.TLSCertKey: encodeCertificates(a.nextSigner.chain()...), corev1.TLSPrivateKeyKey: a.nextSigner.key,
+		corev1.TLSCertKey: encodeCertificates(a.desiredSigner.chain()...), corev1.TLSPrivateKeyKey: a.desiredSigner.key,
 	}}
-	if a.trustFile == brokerconfig.FileClusterCA {
-		s.Data[entryTrustedCAs] = encodeCertificates(a.trustedNext...)
+	if a.isClusterCA() {
+		s.Data[entryTrustedCAs] = encodeCertificates(a.desiredTrust...)
 	}
 	if a.isUserProvided {
 		return s
 	}
-	s.Data[entryCAKey] = a.nextSigner.key
+	s.Data[entryCAKey] = a.desiredSigner.key
 	c.setGeneration(s, annotationKeyGeneration, entryCAKey)
 	if live := c.Secrets[s.Name]; live != nil && len(live.OwnerReferences) == 0 {
 		// The existing Secret has no owner because the user chose to keep the CA, so it must not be deleted with the Kafka.
@@ -72,12 +72,12 @@ func (c *cluster) signingSecret(a *authority) *corev1.Secret {
 // them would reject the brokers.
 func (c *cluster) casTrustedByClients(a *authority) []*x509.Certificate {
 	issuerCAs := c.customIssuerCAs()
-	if len(a.trustedNext) == 0 || c.customIssuerErr != nil || c.customIssuer != nil && len(issuerCAs) == 0 && !c.hasCustomIssuerSigned() {
+	if len(a.desiredTrust) == 0 || c.customIssuerErr != nil || c.customIssuer != nil && len(issuerCAs) == 0 && !c.hasCustomIssuerSigned() {
 		return nil
 	}
-	cas := slices.Concat(issuerCAs, a.trustedNext)
-	if a.nextSigner != nil {
-		cas = append(cas, a.nextSigner.parents...) // OpenSSL needs the root
+	cas := slices.Concat(issuerCAs, a.desiredTrust)
+	if a.desiredSigner != nil {
+		cas = append(cas, a.desiredSigner.parents...) // OpenSSL needs the root
 	}
 	return cas
 }
@@ -99,16 +99,16 @@ func (c *cluster) publishedClusterCASecret(a *authority, cas []*x509.Certificate
 //   - It issues all users' certificates again when ca.crt changes.
 //   - It accepts a second certificate in ca.crt only if that certificate signed the first.
 func (c *cluster) publishedClientsCASecret(a *authority) *corev1.Secret {
-	if a.nextSigner == nil || a.isUserProvided {
+	if a.desiredSigner == nil || a.isUserProvided {
 		return nil
 	}
-	return c.publishedSecret(a, a.trustedNext, encodeCertificates(a.nextSigner.ca))
+	return c.publishedSecret(a, a.desiredTrust, encodeCertificates(a.desiredSigner.ca))
 }
 
 // publishedSecret builds the Secret <CA name>-cert with the given CAs, both in PEM form and in a PKCS #12 trust store. The
 // entry ca.crt gets primaryPEM, which begins with the first CA. Each further CA gets an entry of its own.
 func (c *cluster) publishedSecret(a *authority, cas []*x509.Certificate, primaryPEM []byte) *corev1.Secret {
-	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, publishedSecretName(a.name)),
+	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, caCertSecretName(a.name)),
 		Data: map[string][]byte{entryCACert: primaryPEM}}
 	entries := make([]pkcs12.TrustStoreEntry, 0, len(cas))
 	for i, ca := range cas {
@@ -191,7 +191,7 @@ func (c *cluster) configuredIssuerCAs() []*x509.Certificate {
 // hasCustomIssuerSigned reports whether the custom issuer has issued any certificate. Some issuers add no CA to the Secret,
 // so customIssuerCAs may be empty even then.
 func (c *cluster) hasCustomIssuerSigned() bool {
-	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.isFromCustomIssuer() && cert.inSecret != nil })
+	return slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.isFromCustomIssuer() && cert.issuedCert != nil })
 }
 
 // customIssuerCAs returns the CA certificates of the custom issuer. It prefers the CAs that the user has configured, and

@@ -16,20 +16,22 @@ import (
 // observeClusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until
 // all certificates that it signed have been replaced.
 //
-// The list of trusted CAs is read from the Secret with the CA's signing key. The copy in the trust ConfigMap is used only if
-// that Secret is lost, because more people can write ConfigMaps than Secrets.
+// The CAs that may have to stay trusted (trustCandidates) are read from the Secret with the CA's signing key. The list in the
+// trust ConfigMap (currentTrust) is used only if that Secret is lost, because more people can write ConfigMaps than Secrets.
 func (c *cluster) observeClusterCA() *authority {
 	a := c.observeAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
-	a.knownCAs = readCertificates(c.secretData(c.signingSecretName(a.name), entryTrustedCAs))
-	if len(a.knownCAs) == 0 {
-		a.knownCAs = a.trustedNow
+	a.trustCandidates = readCertificates(c.secretData(c.signingSecretName(a.name), entryTrustedCAs))
+	if len(a.trustCandidates) == 0 {
+		a.trustCandidates = a.currentTrust
 	}
-	if len(a.knownCAs) == 0 {
-		a.knownCAs = c.recoverIssuingCAs()
+	if len(a.trustCandidates) == 0 {
+		a.trustCandidates = c.recoverIssuingCAs()
 	}
 	a.isStillNeeded = func(*x509.Certificate) bool {
-		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node.
-		return !c.hasPropagated(&a.oldCAUnusedSince,
+		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node. trackPropagation
+		// records in oldCAUnusedSince when its condition became true, and returns true once propagationDelay has passed since
+		// then.
+		return !c.trackPropagation(&a.oldCAUnusedSince,
 			c.nodesReceiveUpdates() && a.keepsCurrentSigner() && !slices.ContainsFunc(c.certificates, a.needsReissue))
 	}
 	return a
@@ -40,13 +42,13 @@ func (c *cluster) observeClusterCA() *authority {
 func (c *cluster) recoverIssuingCAs() []*x509.Certificate {
 	var found []*x509.Certificate
 	for _, cert := range c.certificates {
-		if !cert.isFromClusterCA || cert.inSecret == nil ||
-			slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.inSecret.signerID }) {
+		if !cert.isFromClusterCA || cert.issuedCert == nil ||
+			slices.ContainsFunc(found, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.issuedCert.signerID }) {
 			continue
 		}
 		secret := cert.desired.Spec.SecretName
 		candidates := slices.Concat(readCAs(c.secretData(secret, entryCACert)), readCAs(c.secretData(secret, corev1.TLSCertKey)))
-		if i := slices.IndexFunc(candidates, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.inSecret.signerID }); i >= 0 {
+		if i := slices.IndexFunc(candidates, func(ca *x509.Certificate) bool { return identityOf(ca) == cert.issuedCert.signerID }); i >= 0 {
 			found = append(found, candidates[i])
 		}
 	}
@@ -60,20 +62,21 @@ func (c *cluster) recoverIssuingCAs() []*x509.Certificate {
 func (c *cluster) observeClientsCA() *authority {
 	a := c.observeAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
 	c.readClientsBundle(a)
-	if a.isUserProvided && a.userPair == nil {
-		c.observeWithoutKey(a)
+	if a.isUserProvided && a.providedKeyPair == nil {
+		c.observeCAWithoutPrivateKey(a)
 	}
-	for _, pair := range []*keyPair{a.userPair, a.currentSigner} {
+	for _, pair := range []*keyPair{a.providedKeyPair, a.currentSigner} {
 		// Do not trust the parent CAs, which also sign for parties other than this cluster's users.
-		a.knownCAs = slices.DeleteFunc(a.knownCAs, func(ca *x509.Certificate) bool { return pair != nil && containsCA(pair.parents, ca) })
+		a.trustCandidates = slices.DeleteFunc(a.trustCandidates, func(ca *x509.Certificate) bool { return pair != nil && containsCA(pair.parents, ca) })
 	}
 	a.isStillNeeded = func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotAfter)
 		if !ca.NotAfter.After(c.Now) {
 			return false
 		}
+		// Clients must switch to certificates from the new CA before this old CA expires.
 		if !containsCA(a.userChain, ca) {
-			a.clientDeadline = earlier(a.clientDeadline, ca.NotAfter)
+			a.clientSwitchDeadline = earlier(a.clientSwitchDeadline, ca.NotAfter)
 		}
 		return true
 	}
@@ -82,21 +85,21 @@ func (c *cluster) observeClientsCA() *authority {
 
 // observeAuthority reads the state that both CAs have in common. trustFile is the CA's entry in the trust ConfigMap.
 func (c *cluster) observeAuthority(name, trustFile string) *authority {
-	a := &authority{name: name, trustFile: trustFile, isUserProvided: c.isUserProvided[name], trustedNow: c.currentlyTrustedCAs(trustFile)}
+	a := &authority{name: name, trustFile: trustFile, isUserProvided: c.isUserProvided[name], currentTrust: c.currentlyTrustedCAs(trustFile)}
 	if c.Trust != nil {
 		a.newCATrustedSince, a.oldCAUnusedSince = c.Trust.Annotations[annotationNewCATrustedSince+trustFile],
 			c.Trust.Annotations[annotationOldCAUnusedSince+trustFile]
 	}
 	if a.isUserProvided {
 		c.observeUserProvidedCA(a)
-	} else if a.newestPair, a.currentSigner = c.readKeyPair(issuedSecretName(name)), c.readKeyPair(name); a.currentSigner == nil {
+	} else if a.newestKeyPair, a.currentSigner = c.readKeyPair(issuedSecretName(name)), c.readKeyPair(name); a.currentSigner == nil {
 		// Strimzi may have created the CA. It stores the key in ca.key of the Secret <name>, and the certificate in the
 		// Secret <name>-cert.
-		a.currentSigner = readCA(c.secretData(publishedSecretName(name), entryCACert), c.secretData(name, entryCAKey), c.Now)
+		a.currentSigner = readCA(c.secretData(caCertSecretName(name), entryCACert), c.secretData(name, entryCAKey), c.Now)
 	}
 	// The operator lets a CA sign only after the nodes trust it. So if the signing Secret has a CA that the nodes do not
 	// trust, someone else must have written it there, and it is ignored.
-	if a.currentSigner != nil && len(a.trustedNow) > 0 && !containsCA(a.trustedNow, a.currentSigner.ca) {
+	if a.currentSigner != nil && len(a.currentTrust) > 0 && !containsCA(a.currentTrust, a.currentSigner.ca) {
 		a.currentSigner = nil
 	}
 	return a
@@ -118,7 +121,8 @@ func (c *cluster) readKeyPair(secret string) *keyPair {
 // signingSecretName is the name of the Secret from which the Issuer of a CA takes its key pair.
 func (c *cluster) signingSecretName(ca string) string {
 	if c.isUserProvided[ca] {
-		return signingCopyName(ca)
+		// Sluice copies the user's key and certificate into one Secret, because an Issuer cannot read them from two.
+		return userCACopySecretName(ca)
 	}
 	return ca
 }

@@ -20,11 +20,11 @@ import (
 //   - The certificate comes with an intermediate CA that has since been renewed, and would fail when the old intermediate
 //     expires.
 func (a *authority) needsReissue(cert *certificate) bool {
-	if !cert.isFromClusterCA || cert.inSecret == nil {
+	if !cert.isFromClusterCA || cert.issuedCert == nil {
 		return cert.isFromClusterCA
 	}
-	expiry := cert.inSecret.intermediatesExpiry
-	return cert.inSecret.signerID != identityOf(a.currentSigner.ca) ||
+	expiry := cert.issuedCert.intermediatesExpiry
+	return cert.issuedCert.signerID != identityOf(a.currentSigner.ca) ||
 		!expiry.IsZero() && expiry.Before(earliestExpiry(withoutRoot(a.currentSigner.chain())))
 }
 
@@ -35,13 +35,13 @@ func (c *cluster) certificatesToReissue(a *authority) []*certmanagerv1.Certifica
 		return nil
 	}
 	for _, cert := range c.certificates {
-		if cert.live != nil && cert.inSecret != nil && a.needsReissue(cert) && !c.isBeingIssued(cert.live) {
+		if cert.live != nil && cert.issuedCert != nil && a.needsReissue(cert) && !c.isBeingIssued(cert.live) {
 			reissue = append(reissue, cert.live)
 		}
 	}
-	// Wait while some node might reject the new certificates, unless an old CA is about to expire. The old CAs follow the
-	// signing CA in a.trustedNext.
-	if len(reissue) > 0 && c.mayNodeLackSigningCA(a) && !slices.ContainsFunc(a.trustedNext[1:], c.isAboutToExpire) {
+	// Wait while some node might reject the new certificates, unless an old CA is about to expire. a.desiredTrust, the list of
+	// CAs that the nodes should trust, has the signing CA first and then the old CAs.
+	if len(reissue) > 0 && c.mayNodeLackSigningCA(a) && !slices.ContainsFunc(a.desiredTrust[1:], c.isAboutToExpire) {
 		return nil
 	}
 	return reissue
@@ -55,13 +55,13 @@ func (c *cluster) certificatesToReissue(a *authority) []*certmanagerv1.Certifica
 //   - The signing CA issued a node's certificate only minutes ago, so the Secret may have been missing until then.
 func (c *cluster) mayNodeLackSigningCA(a *authority) bool {
 	for _, cert := range c.certificates {
-		if !cert.isForNode || cert.inSecret != nil && a.needsReissue(cert) {
+		if !cert.isForNode || cert.issuedCert != nil && a.needsReissue(cert) {
 			continue
 		}
-		if cert.inSecret == nil {
+		if cert.issuedCert == nil {
 			return true
 		}
-		if until := cert.inSecret.notBefore.Add(propagationDelay); c.Now.Before(until) {
+		if until := cert.issuedCert.notBefore.Add(propagationDelay); c.Now.Before(until) {
 			c.recheckAt(until)
 			return true
 		}
@@ -102,8 +102,8 @@ func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certman
 // request to issue it again.
 func (c *cluster) lastRequestTime(cert *certificate) time.Time {
 	var last time.Time
-	if !cert.inSecret.notBefore.After(c.Now) {
-		last = cert.inSecret.notBefore
+	if !cert.issuedCert.notBefore.After(c.Now) {
+		last = cert.issuedCert.notBefore
 	}
 	if cert.live == nil {
 		return last

@@ -44,7 +44,7 @@ func TestOwnerReferencesFromOlderOperatorsAreRemovedFromUserProvidedCASecrets(t 
 }
 
 // The entries that the release added stay in the Secret when its owner replaces the key.
-func TestUserProvidedCAKeyIsPreferredOverAStaleKeyInTheSameSecret(t *testing.T) {
+func TestNewPrivateKeyIsUsedEvenIfAnOlderSluiceLeftACopyOfTheOldKey(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 46)
 	w.now = w.now.Add(time.Hour)

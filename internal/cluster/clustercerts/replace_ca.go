@@ -26,99 +26,105 @@ const propagationDelay = 5 * time.Minute
 type authority struct {
 	// name is the name of the CA's Certificate, of its Issuer, and of the Secret with its key.
 	name string
-	// isUserProvided is true if the user provides the CA. userPair is then the user's key pair, even if it has expired, or nil
-	// if it cannot be read.
-	isUserProvided bool
-	userPair       *keyPair
+	// isUserProvided is true if the user provides the CA. providedKeyPair is then the user's key pair, even if it has
+	// expired, or nil if it cannot be read.
+	isUserProvided  bool
+	providedKeyPair *keyPair
 	// userChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
 	// key.
 	userChain []*x509.Certificate
 	// forbiddenHosts lists hosts that the nodes need and that the name constraints of the user's CA forbid. If there are
 	// any, the user's key pair does not sign.
 	forbiddenHosts []string
-	// ignoredRoots lists the root CAs in the user's Secret that the brokers do not trust, because each may be only the top of
-	// an incomplete chain.
+	// ignoredRoots lists the root CAs in the user's Secret that the brokers do not trust. Brokers must trust only the CA at
+	// the bottom of a chain. If an intermediate CA is missing from the Secret, a root could be mistaken for such a CA (see
+	// bottomCAs).
 	ignoredRoots []*x509.Certificate
 	// trustFile is the entry, such as cluster-ca.crt, in which the trust ConfigMap lists the trusted certificates of this CA.
 	// All nodes mount that ConfigMap.
 	trustFile string
-	// newestPair is the newest key pair, from cert-manager or the user, and currentSigner is the key pair that currently
+	// newestKeyPair is the newest key pair, from cert-manager or the user, and currentSigner is the key pair that currently
 	// signs. They differ while a replacement is pending. Each is nil if it is missing or unusable.
-	newestPair, currentSigner *keyPair
-	// trustedNow lists the CAs that the nodes currently trust, and knownCAs lists the CAs that they may still need.
-	trustedNow, knownCAs []*x509.Certificate
-	// isStillNeeded reports whether an old CA in knownCAs has to stay trusted.
+	newestKeyPair, currentSigner *keyPair
+	// currentTrust lists the CAs that the nodes currently trust, and trustCandidates lists the CAs that they may have to go on
+	// trusting.
+	currentTrust, trustCandidates []*x509.Certificate
+	// isStillNeeded reports whether an old CA in trustCandidates has to stay trusted.
 	isStillNeeded func(*x509.Certificate) bool
 
-	// nextSigner is the key pair that signs from now on, or nil if no key pair can sign yet.
-	nextSigner *keyPair
-	// awaitsTrust is true if newestPair may not sign until all nodes trust it. After trustDeadline, the operator stops waiting
-	// for nodes that are not ready.
+	// desiredSigner is the key pair that should sign after this reconciliation, or nil if no key pair can sign yet.
+	desiredSigner *keyPair
+	// awaitsTrust is true if newestKeyPair may not sign until all nodes trust it. After trustDeadline, the operator stops
+	// waiting for nodes that are not ready.
 	awaitsTrust   bool
 	trustDeadline time.Time
 	// trustsOldCA is true if the nodes still trust an old CA that has stopped signing.
 	trustsOldCA bool
-	// clientDeadline is the time by which clients must have switched from the old CA to the new CA. It is zero if no CA is
+	// clientSwitchDeadline is the time by which clients must have switched from the old CA to the new CA. It is zero if no CA is
 	// being replaced.
-	clientDeadline time.Time
-	// trustedNext lists the CAs that the nodes trust from now on, beginning with the CA of nextSigner.
-	trustedNext []*x509.Certificate
+	clientSwitchDeadline time.Time
+	// desiredTrust lists the CAs that the nodes should trust after this reconciliation, beginning with the CA of desiredSigner.
+	desiredTrust []*x509.Certificate
 	// newCATrustedSince is the time since which all nodes have been able to receive the new CA. oldCAUnusedSince is the time
-	// since which no certificate of an old CA has been left. Both are stored in annotations of the trust ConfigMap.
+	// since which all certificates have been from the current CA. Both are stored in annotations of the trust ConfigMap.
 	newCATrustedSince, oldCAUnusedSince string
 }
+
+func (a *authority) isClusterCA() bool { return a.trustFile == brokerconfig.FileClusterCA }
+func (a *authority) isClientsCA() bool { return a.trustFile == brokerconfig.FileClientsCA }
 
 // nodesReceiveUpdates reports whether the kubelets are able to update the certificate volume of every node. That requires
 // ready pods, and a certificate for every node, because a kubelet updates no part of a volume while one of its Secrets is
 // missing. Only the present state is checked, so a node outage that ended just before the operator started goes unnoticed.
 func (c *cluster) nodesReceiveUpdates() bool {
 	return c.NodesReady &&
-		!slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.isForNode && cert.inSecret == nil })
+		!slices.ContainsFunc(c.certificates, func(cert *certificate) bool { return cert.isForNode && cert.issuedCert == nil })
 }
 
 // decideSignerAndTrust decides which key pair of a CA signs, and which CAs are trusted.
 func (c *cluster) decideSignerAndTrust(a *authority) {
-	a.nextSigner = a.currentSigner
-	if a.newestPair != nil && c.canNewestPairSign(a) {
-		a.nextSigner = a.newestPair
+	a.desiredSigner = a.currentSigner
+	if a.newestKeyPair != nil && c.canNewestKeyPairSign(a) {
+		a.desiredSigner = a.newestKeyPair
 	}
-	for _, p := range []*keyPair{a.nextSigner, a.currentSigner, a.newestPair} {
-		if p != nil && !containsCA(a.trustedNext, p.ca) {
-			a.trustedNext = append(a.trustedNext, p.ca)
+	for _, p := range []*keyPair{a.desiredSigner, a.currentSigner, a.newestKeyPair} {
+		if p != nil && !containsCA(a.desiredTrust, p.ca) {
+			a.desiredTrust = append(a.desiredTrust, p.ca)
 		}
 	}
-	oldCAs := slices.DeleteFunc(a.knownCAs, func(ca *x509.Certificate) bool { return containsCA(a.trustedNext, ca) })
+	oldCAs := slices.DeleteFunc(a.trustCandidates, func(ca *x509.Certificate) bool { return containsCA(a.desiredTrust, ca) })
 	if len(oldCAs) == 0 {
 		a.oldCAUnusedSince = ""
 	}
 	for _, ca := range oldCAs {
-		if !containsCA(a.trustedNext, ca) && a.isStillNeeded(ca) {
-			a.trustedNext, a.trustsOldCA = append(a.trustedNext, ca), true
+		if !containsCA(a.desiredTrust, ca) && a.isStillNeeded(ca) {
+			a.desiredTrust, a.trustsOldCA = append(a.desiredTrust, ca), true
 		}
 	}
 }
 
-// canNewestPairSign reports whether a.newestPair can sign from now on. A new key normally has to wait until all nodes trust
-// it. The function also records the progress of that wait in the authority.
-func (c *cluster) canNewestPairSign(a *authority) bool {
-	isTrusted := containsCA(a.trustedNow, a.newestPair.ca)
+// canNewestKeyPairSign reports whether a.newestKeyPair can sign from now on. A new key normally has to wait until all nodes
+// trust it. The function also records the progress of that wait in the authority.
+func (c *cluster) canNewestKeyPairSign(a *authority) bool {
+	isTrusted := containsCA(a.currentTrust, a.newestKeyPair.ca)
 	switch {
 	case a.currentSigner == nil:
 		// The cluster is new, or the signing key was lost. If the nodes know no other CA, the newest pair signs at once.
-		knowsOtherCAs := slices.ContainsFunc(a.knownCAs, func(ca *x509.Certificate) bool { return !isSameCA(ca, a.newestPair.ca) })
-		a.awaitsTrust = !c.hasPropagated(&a.newCATrustedSince,
+		knowsOtherCAs := slices.ContainsFunc(a.trustCandidates, func(ca *x509.Certificate) bool { return !isSameCA(ca, a.newestKeyPair.ca) })
+		a.awaitsTrust = !c.trackPropagation(&a.newCATrustedSince,
 			isTrusted && (c.nodesReceiveUpdates() || c.isReplacementUrgent(a))) && knowsOtherCAs
 		return !a.awaitsTrust
-	case isSameCA(a.currentSigner.ca, a.newestPair.ca):
-		// The CA is unchanged, or was renewed with the same key. The call only keeps the timestamp up to date.
-		c.hasPropagated(&a.newCATrustedSince, isTrusted)
+	case isSameCA(a.currentSigner.ca, a.newestKeyPair.ca):
+		// The CA is unchanged, or was renewed with the same key. There is nothing to wait for, so trackPropagation is called
+		// only to update a.newCATrustedSince.
+		c.trackPropagation(&a.newCATrustedSince, isTrusted)
 		return true
 	case !a.isUserProvided && c.shouldPostponeKeySwitch(a):
 		a.newCATrustedSince = ""
 		return false
 	}
 	a.trustDeadline = replacementDeadline(a.currentSigner.ca)
-	a.awaitsTrust = !c.hasPropagated(&a.newCATrustedSince, isTrusted && (c.nodesReceiveUpdates() || c.isAboutToExpire(a.currentSigner.ca)))
+	a.awaitsTrust = !c.trackPropagation(&a.newCATrustedSince, isTrusted && (c.nodesReceiveUpdates() || c.isAboutToExpire(a.currentSigner.ca)))
 	return !a.awaitsTrust
 }
 
@@ -137,7 +143,7 @@ func (c *cluster) isAboutToExpire(ca *x509.Certificate) bool {
 // shouldPostponeKeySwitch reports whether the current CA keeps signing although cert-manager has issued a CA with another
 // key. The new CA is already published, and the delay gives clients time to load it. The keys differ in two cases:
 //
-//   - Strimzi created the current CA.
+//   - Strimzi created the current CA. cert-manager does not take over that key, but generates its own.
 //   - cert-manager's Secret <CA name>-issued was lost, so cert-manager generated a new key.
 //
 // To switch to the new key at once, an administrator also deletes the Secret with the old key.
@@ -149,8 +155,8 @@ func (c *cluster) shouldPostponeKeySwitch(a *authority) bool {
 	if !c.Now.Before(switchAt) {
 		return false
 	}
-	if a.trustFile == brokerconfig.FileClusterCA {
-		a.clientDeadline = switchAt
+	if a.isClusterCA() {
+		a.clientSwitchDeadline = switchAt
 	}
 	return true
 }
@@ -159,15 +165,15 @@ func (c *cluster) shouldPostponeKeySwitch(a *authority) bool {
 // the cluster CA, that is so if a certificate is missing, overdue for renewal or expired. For the clients CA it is always
 // so, because nodes do not need that CA to reach each other.
 func (c *cluster) isReplacementUrgent(a *authority) bool {
-	return a.trustFile == brokerconfig.FileClientsCA || slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
+	return a.isClientsCA() || slices.ContainsFunc(c.certificates, func(cert *certificate) bool {
 		return cert.isFromClusterCA && c.stateOf(cert) != certValid
 	})
 }
 
-// hasPropagated reports whether a condition has been true for propagationDelay, so that all nodes have received the
-// corresponding change. It stores the time at which the condition became true in *since, and clears *since while the
-// condition is false.
-func (c *cluster) hasPropagated(since *string, condition bool) bool {
+// trackPropagation stores in *since the time at which a condition became true, and clears *since while the condition is false.
+// It reports whether the condition has been true for propagationDelay, so that all nodes have received the corresponding
+// change.
+func (c *cluster) trackPropagation(since *string, condition bool) bool {
 	if !condition {
 		*since = ""
 		return false
@@ -183,13 +189,13 @@ func (c *cluster) hasPropagated(since *string, condition bool) bool {
 
 // keepsCurrentSigner reports whether a key pair currently signs, and the same CA goes on signing after this reconciliation.
 func (a *authority) keepsCurrentSigner() bool {
-	return a.currentSigner != nil && isSameCA(a.nextSigner.ca, a.currentSigner.ca)
+	return a.currentSigner != nil && isSameCA(a.desiredSigner.ca, a.currentSigner.ca)
 }
 
 // signerChains returns the CAs that sign now or will sign soon, together with their chains.
 func (a *authority) signerChains() []*x509.Certificate {
 	var all []*x509.Certificate
-	for _, pair := range []*keyPair{a.currentSigner, a.newestPair} {
+	for _, pair := range []*keyPair{a.currentSigner, a.newestKeyPair} {
 		if pair != nil {
 			all = append(all, pair.chain()...)
 		}
@@ -198,7 +204,7 @@ func (a *authority) signerChains() []*x509.Certificate {
 }
 
 // cannotSign reports whether the user provides the CA and no key pair is available for signing.
-func (a *authority) cannotSign() bool { return a.isUserProvided && a.nextSigner == nil }
+func (a *authority) cannotSign() bool { return a.isUserProvided && a.desiredSigner == nil }
 
 func containsCA(cas []*x509.Certificate, ca *x509.Certificate) bool {
 	return slices.ContainsFunc(cas, func(cert *x509.Certificate) bool { return isSameCA(cert, ca) })

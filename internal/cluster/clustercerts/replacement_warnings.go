@@ -26,26 +26,26 @@ func (c *cluster) describeReplacement(a *authority) string {
 	case a.awaitsTrust:
 		return fmt.Sprintf("the CA in Secret %s expires at %s: a new one signs %s",
 			a.name, formatTime(a.currentSigner.ca.NotAfter), a.describeSigningStart())
-	case a.clientDeadline.IsZero() || !c.doClientsDependOn(a):
+	case a.clientSwitchDeadline.IsZero() || !c.doClientsDependOn(a):
 		return ""
 	}
-	c.recheckAt(a.clientDeadline.Add(-noticePeriod))
-	if c.Now.Before(a.clientDeadline.Add(-noticePeriod)) {
+	c.recheckAt(a.clientSwitchDeadline.Add(-noticePeriod))
+	if c.Now.Before(a.clientSwitchDeadline.Add(-noticePeriod)) {
 		return ""
 	}
-	if a.trustFile == brokerconfig.FileClientsCA {
+	if a.isClientsCA() {
 		return fmt.Sprintf("from %s brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret %s",
-			formatTime(a.clientDeadline), publishedSecretName(a.name))
+			formatTime(a.clientSwitchDeadline), caCertSecretName(a.name))
 	}
 	return fmt.Sprintf("from %s brokers show certificates of a new CA: by then, restart all clients that do not have the current Secret %s",
-		formatTime(a.clientDeadline), publishedSecretName(a.name))
+		formatTime(a.clientSwitchDeadline), caCertSecretName(a.name))
 }
 
 // describeOldCATrust returns a message that says until when the nodes trust a replaced cluster CA, which matters if its key
 // was leaked. The message is empty if they trust no such CA. An old clients CA is not reported, because it deliberately
 // stays trusted until it expires.
 func (a *authority) describeOldCATrust() string {
-	if !a.trustsOldCA || a.awaitsTrust || a.nextSigner == nil || a.trustFile != brokerconfig.FileClusterCA {
+	if !a.trustsOldCA || a.awaitsTrust || a.desiredSigner == nil || !a.isClusterCA() {
 		return ""
 	}
 	until := "five minutes after all certificates are issued again and all pods are ready"
@@ -71,7 +71,7 @@ func (a *authority) describeSigningStart() string {
 // certificates.
 func (c *cluster) doClientsDependOn(a *authority) bool {
 	return slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool {
-		if a.trustFile == brokerconfig.FileClientsCA {
+		if a.isClientsCA() {
 			return brokerconfig.AuthenticationType(l) == brokerconfig.AuthenticationTLS
 		}
 		return l.TLS && c.customIssuer == nil

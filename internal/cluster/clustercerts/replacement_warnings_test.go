@@ -89,7 +89,7 @@ func TestWarningSaysWhenClientsMustSwitchToANewCA(t *testing.T) {
 }
 
 // Even if the nodes never become ready, their certificates must be replaced before the old CA expires.
-func TestANewCASignsBeforeTheOldOneExpires(t *testing.T) {
+func TestCertificatesAreReissuedBeforeTheirCAExpiresEvenIfANodeIsDown(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(w *world){
 		"a node is never ready": func(w *world) { w.members[1].unreachable = w.now.AddDate(1, 0, 0) },

@@ -24,7 +24,7 @@ func (c *cluster) observeChains(clusterCA *authority) {
 	for _, cert := range c.certificates {
 		var trusted []*x509.Certificate
 		switch {
-		case cert.inSecret == nil:
+		case cert.issuedCert == nil:
 			continue
 		case cert.isFromCustomIssuer():
 			trusted = issuerCAs
@@ -39,7 +39,8 @@ func (c *cluster) observeChains(clusterCA *authority) {
 			sent = readCAs(intermediatesPEM)
 			parsedByPEM[string(intermediatesPEM)] = sent
 		}
-		cert.chain = buildChainAsClient(cert.inSecret.signers[0], sent, trusted)
+		// The first signer is the CA that signed the certificate itself. The others signed its intermediate CAs.
+		cert.chain = buildChainAsClient(cert.issuedCert.chainSigners[0], sent, trusted)
 	}
 }
 
@@ -51,9 +52,9 @@ func buildChainAsClient(firstSigner signer, sent, trusted []*x509.Certificate) [
 	return chainFrom(firstSigner, slices.Concat(roots, latestExpiryFirst(sent), latestExpiryFirst(trusted)))
 }
 
-// effectiveExpiry returns when clients begin to reject a certificate: when the certificate or a CA in its chain expires.
-func (cert *certificate) effectiveExpiry() time.Time {
-	return earlier(cert.inSecret.notAfter, earliestExpiry(cert.chain))
+// firstExpiryInChain returns when clients begin to reject a certificate: when the certificate or a CA in its chain expires.
+func (cert *certificate) firstExpiryInChain() time.Time {
+	return earlier(cert.issuedCert.notAfter, earliestExpiry(cert.chain))
 }
 
 // isLimitedByExpiringCA reports whether a CA in a certificate's chain is due for renewal and expires no later than the
@@ -61,7 +62,7 @@ func (cert *certificate) effectiveExpiry() time.Time {
 // (https://github.com/cert-manager/cert-manager/issues/5864).
 func (c *cluster) isLimitedByExpiringCA(cert *certificate) bool {
 	ca := firstToExpire(cert.chain)
-	return ca != nil && !cert.inSecret.notAfter.Before(ca.NotAfter) && c.isDueForRenewal(ca)
+	return ca != nil && !cert.issuedCert.notAfter.Before(ca.NotAfter) && c.isDueForRenewal(ca)
 }
 
 // renewalDueAt returns when a CA is due for renewal: 30 days before it expires, or after two thirds of its lifetime if that is
@@ -85,22 +86,22 @@ func (c *cluster) expiryWarning(subject string, expiry time.Time, fix string) Wa
 	return Warning{"CertificateExpired", subject + " expired at " + formatTime(expiry) + ", and connections are refused: " + fix}
 }
 
-// staleChainWarning warns if a certificate is still served with an expiring CA, although the user has renewed or replaced
+// previousCAExpiryWarning warns if a certificate is still served with an expiring CA, although the user has renewed or replaced
 // that CA.
-func (c *cluster) staleChainWarning(clusterCA *authority) Warning {
+func (c *cluster) previousCAExpiryWarning(clusterCA *authority) Warning {
 	for _, cert := range c.certificates {
-		if cert.isFromClusterCA && c.isLimitedByExpiringCA(cert) && cert.effectiveExpiry().Before(earliestExpiry(clusterCA.userChain)) {
-			return c.expiryWarning("the previous CA certificate in Secret "+cert.desired.Spec.SecretName, cert.effectiveExpiry(),
+		if cert.isFromClusterCA && c.isLimitedByExpiringCA(cert) && cert.firstExpiryInChain().Before(earliestExpiry(clusterCA.userChain)) {
+			return c.expiryWarning("the previous CA certificate in Secret "+cert.desired.Spec.SecretName, cert.firstExpiryInChain(),
 				"if the certificate is not issued again within minutes, check that cert-manager runs")
 		}
 	}
 	return Warning{}
 }
 
-// unverifiedSecrets returns the names of the Secrets whose certificate is from the custom issuer and is not verified by any
+// secretsWithUntrustedIssuer returns the names of the Secrets whose certificate is from the custom issuer and is not verified by any
 // of the trusted CAs.
-func (c *cluster) unverifiedSecrets(trusted []*x509.Certificate) []string {
-	return c.customIssuerSecrets(func(cert *certificate) bool { return !cert.isVerifiedBy(trusted) })
+func (c *cluster) secretsWithUntrustedIssuer(trusted []*x509.Certificate) []string {
+	return c.customIssuerSecrets(func(cert *certificate) bool { return !cert.mayBeVerifiedBy(trusted) })
 }
 
 // secretsRejectedByClients returns the names of the Secrets whose certificate is from the custom issuer and is rejected by
@@ -108,15 +109,14 @@ func (c *cluster) unverifiedSecrets(trusted []*x509.Certificate) []string {
 func (c *cluster) secretsRejectedByClients(trusted []*x509.Certificate) []string {
 	return c.customIssuerSecrets(func(cert *certificate) bool {
 		expiredCA := len(cert.chain) > 0 && !c.Now.Before(earliestExpiry(cert.chain))
-		return !cert.isVerifiedBy(trusted) || expiredCA || cert.violatesConstraints
+		return !cert.mayBeVerifiedBy(trusted) || expiredCA || cert.violatesConstraints
 	})
 }
 
-// isVerifiedBy reports whether one of the trusted CAs verifies the certificate. It also returns true while the trusted CAs
-// are not known.
-func (cert *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
+// mayBeVerifiedBy reports whether one of the trusted CAs verifies the certificate, or the trusted CAs are not known yet.
+func (cert *certificate) mayBeVerifiedBy(trusted []*x509.Certificate) bool {
 	return len(trusted) == 0 ||
-		slices.ContainsFunc(cert.inSecret.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.matches) })
+		slices.ContainsFunc(cert.issuedCert.chainSigners, func(s signer) bool { return slices.ContainsFunc(trusted, s.matches) })
 }
 
 // customIssuerSecrets returns the names of the Secrets with a certificate of the custom issuer for which matches returns
@@ -124,7 +124,7 @@ func (cert *certificate) isVerifiedBy(trusted []*x509.Certificate) bool {
 func (c *cluster) customIssuerSecrets(matches func(*certificate) bool) []string {
 	var secrets []string
 	for _, cert := range c.certificates {
-		if cert.isFromCustomIssuer() && cert.inSecret != nil && matches(cert) {
+		if cert.isFromCustomIssuer() && cert.issuedCert != nil && matches(cert) {
 			secrets = append(secrets, cert.desired.Spec.SecretName)
 		}
 	}

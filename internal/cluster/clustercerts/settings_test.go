@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/settings"
 )
 
-func TestIssuerAnnotationsOnTheKafkaChangeWhichCAsClientsTrust(t *testing.T) {
+func TestTrustBundleDependsOnTheIssuerAnnotations(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.CertificatesAreMade, func(t *testing.T, c settings.Case) string {
 		w := newWorld(t, 13)

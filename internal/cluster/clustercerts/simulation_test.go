@@ -84,7 +84,7 @@ func (w *world) checkConverged() {
 }
 
 // If cert-manager generates a new key because a Secret was lost, clients keep working, and have years to read the next CA.
-func TestCAKeepsItsSigningKeyIfCertManagersSecretIsLost(t *testing.T) {
+func TestCurrentKeyKeepsSigningWhenCertManagerGeneratesANewKey(t *testing.T) {
 	t.Parallel()
 	for name, damage := range damages {
 		t.Run(name, func(t *testing.T) {
@@ -214,7 +214,7 @@ func TestNewCASignsOnlyAfterAllNodesCanTrustIt(t *testing.T) {
 }
 
 // An administrator drops the old clients CA by deleting the published Secret.
-func TestOldClientsCAIsTrustedUntilItsPublishedSecretIsDeleted(t *testing.T) {
+func TestBrokersTrustAReplacedCAUntilItsCertificateSecretIsDeleted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 4)
 	w.pass(5 * time.Minute)

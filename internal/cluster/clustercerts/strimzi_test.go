@@ -37,7 +37,7 @@ func strimziCA(w *world, name string, notBefore time.Time) *x509.Certificate {
 func has(pem []byte, ca *x509.Certificate) bool { return slices.ContainsFunc(parseAll(pem), ca.Equal) }
 
 // After a migration from Strimzi, clients keep using the CA that they have, and users keep using their certificates.
-func TestCAsCreatedByStrimziStayInUseAfterAMigration(t *testing.T) {
+func TestSluiceKeepsTheExistingCAWhenItTakesOverFromStrimzi(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 5)
 	begun := w.now.AddDate(0, -11, 0) // they expire in a month, and are replaced 30 days before
@@ -73,7 +73,7 @@ func TestCAsCreatedByStrimziStayInUseAfterAMigration(t *testing.T) {
 }
 
 // A Secret that has the name of a Strimzi CA but lacks the cluster's labels is not read.
-func TestCASecretsWithoutTheClustersLabelsAreIgnored(t *testing.T) {
+func TestUnlabeledSecretIsNotUsedAsTheClusterCA(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 6)
 	foreign := strimziCA(w, "cluster-ca", w.now)

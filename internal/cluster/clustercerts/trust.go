@@ -24,8 +24,10 @@ const (
 	annotationOldCAUnusedSince  = annotationPrefix + "old-ca-unused-since."
 )
 
-// trustConfigMap returns the ConfigMap with the CAs that the nodes trust. Pods do not start without this ConfigMap. While
-// the cluster CA or the clients CA is not known, the result is nil, which leaves an existing ConfigMap unchanged.
+// trustConfigMap returns the ConfigMap with the CAs that the nodes trust. The ConfigMap also delivers two other files to the
+// pods: the config for Kafka's command-line tools, and Sluice's SslEngineFactory, the Java class with which Kafka reloads
+// changed certificates. Pods do not start without this ConfigMap. While the cluster CA or the clients CA is not known, the
+// result is nil, which leaves an existing ConfigMap unchanged.
 func (c *cluster) trustConfigMap(authorities ...*authority) *corev1.ConfigMap {
 	trust := &corev1.ConfigMap{
 		ObjectMeta: brokerpod.ClusterObject(c.Kafka, brokerpod.TrustConfigMapName(c.Kafka.Name)),
@@ -34,9 +36,10 @@ func (c *cluster) trustConfigMap(authorities ...*authority) *corev1.ConfigMap {
 	}
 	trust.Annotations = map[string]string{}
 	for _, a := range authorities {
-		trusted := a.trustedNext
+		// Write all CAs that the nodes should trust. If these are not known, keep the CAs that they currently trust.
+		trusted := a.desiredTrust
 		if len(trusted) == 0 {
-			trusted = a.trustedNow
+			trusted = a.currentTrust
 		}
 		if len(trusted) == 0 {
 			return nil

@@ -22,14 +22,14 @@ import (
 // Issuer needs the key and the certificate in a single Secret, so the operator copies both into a third Secret, the signing
 // copy.
 
-// signingCopyName returns the name of the Secret that holds the operator's copy of a user-provided CA.
-func signingCopyName(ca string) string { return ca + "-signing" }
+// userCACopySecretName returns the name of the Secret that holds the operator's copy of a user-provided CA.
+func userCACopySecretName(ca string) string { return ca + "-signing" }
 
-// DeclaresCA reports whether a Kafka sets generateCertificateAuthority to false for the CA that a Secret belongs to. secret
-// is one of the names from NamesOfCAs.
+// DeclaresCA reports whether a Kafka declares the CA that a Secret belongs to as user-provided, by setting
+// generateCertificateAuthority to false. secret is one of the names from NamesOfCAs.
 func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 	spec := k.Spec.ClusterCA
-	if name := clientsCAName(k.Name); secret == name || secret == publishedSecretName(name) {
+	if name := clientsCAName(k.Name); secret == name || secret == caCertSecretName(name) {
 		spec = k.Spec.ClientsCA
 	}
 	var ca struct{ GenerateCertificateAuthority *bool }
@@ -43,24 +43,25 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 //   - Its signing copy exists. The CA thus stays user-provided while the user's Secrets are missing or being edited.
 //   - The CA is declared, and somebody other than the operator wrote one of its Secrets, whatever that Secret contains.
 //   - The CA is declared, and the cluster has no generated CA. The operator then waits for any missing Secrets.
-//   - Its Secrets contain a certificate that cert-manager cannot have generated (see the code). This case also covers Secrets
-//     that an older version of the operator has written.
+//   - Its Secrets contain a certificate that cert-manager cannot have generated: an intermediate CA or, if the CA is
+//     declared, a root CA with a subject that Sluice does not request. This case also covers Secrets that an older version of
+//     the operator has written.
 func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
-	declared, published := DeclaresCA(c.Kafka, name), publishedSecretName(name)
-	if c.Secrets[signingCopyName(name)] != nil ||
+	declared, published := DeclaresCA(c.Kafka, name), caCertSecretName(name)
+	if c.Secrets[userCACopySecretName(name)] != nil ||
 		declared && (c.isUserWrittenSecret(name) || c.isUserWrittenSecret(published) || !c.hasGeneratedCA(name, trustFile)) {
 		return true
 	}
 	candidates := slices.Concat(readCertificates(c.secretData(published, entryCACert)),
 		readCertificates(c.secretData(name, corev1.TLSCertKey)))
 	return slices.ContainsFunc(candidates, func(ca *x509.Certificate) bool {
-		// A generated CA is always a root, so an intermediate CA comes from the user. A root counts only if the CA is
-		// declared and the root lacks the subject of a generated CA.
+		// Skip a root CA if the CA is not declared, or if the root has the subject of a generated CA. An intermediate CA is
+		// never skipped, because cert-manager generates only roots.
 		if isRoot(ca) && (!declared || c.isGeneratedCA(ca, name)) {
 			return false
 		}
-		// If the operator wrote the published Secret, the certificate must also match the private key. A declared clients CA
-		// is exempt, because brokers need only its certificate.
+		// The certificate counts if the user wrote the published Secret, or if it matches the private key in ca.key. A
+		// declared clients CA needs no matching key, because brokers need only its certificate.
 		needsNoKey := declared && trustFile == brokerconfig.FileClientsCA
 		return c.isUserWrittenSecret(published) || needsNoKey || c.pairWithUserKey(ca, name) != nil
 	})
@@ -72,14 +73,14 @@ func (c *cluster) hasGeneratedCA(name, trustFile string) bool {
 	if len(current) == 0 {
 		current = readCertificates(c.secretData(name, corev1.TLSCertKey))
 	}
-	candidates := slices.Concat(current[:min(len(current), 1)], readCertificates(c.secretData(publishedSecretName(name), entryCACert)))
+	candidates := slices.Concat(current[:min(len(current), 1)], readCertificates(c.secretData(caCertSecretName(name), entryCACert)))
 	return slices.ContainsFunc(candidates, func(ca *x509.Certificate) bool { return c.isGeneratedCA(ca, name) })
 }
 
 // isUserWrittenSecret reports whether a Secret has the cluster's label but has never been written by the operator.
 func (c *cluster) isUserWrittenSecret(secret string) bool {
 	s := c.Secrets[secret]
-	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.hasOperatorLabels(s)
+	return s != nil && s.Labels[apiv1.LabelCluster] == c.Kafka.Name && !c.hasSluiceLabels(s)
 }
 
 // isGeneratedCA reports whether a CA has the subject that the operator requests from cert-manager. The namespace in the
@@ -98,7 +99,7 @@ func (c *cluster) pairWithUserKey(ca *x509.Certificate, name string) *keyPair {
 // matches. If several certificates match, it takes the one that expires last. The published Secret may also contain
 // unrelated CAs, such as the CA that the user will switch to next.
 func (c *cluster) readUserKeyPair(name string) *keyPair {
-	bundle := slices.DeleteFunc(readCertificates(c.secretData(publishedSecretName(name), entryCACert)), func(ca *x509.Certificate) bool {
+	bundle := slices.DeleteFunc(readCertificates(c.secretData(caCertSecretName(name), entryCACert)), func(ca *x509.Certificate) bool {
 		c.recheckAt(ca.NotBefore)
 		return c.Now.Before(ca.NotBefore)
 	})
@@ -111,19 +112,19 @@ func (c *cluster) readUserKeyPair(name string) *keyPair {
 	return nil
 }
 
-// observeUserProvidedCA reads a user-provided CA into a. The user's key pair becomes a.userPair. It also becomes
-// a.newestPair, the candidate for signing, unless it has expired or its name constraints forbid the nodes' host names.
+// observeUserProvidedCA fills in the state of a user-provided CA. The user's key pair becomes a.providedKeyPair. It also becomes
+// a.newestKeyPair, the candidate for signing, unless it has expired or its name constraints forbid the nodes' host names.
 // a.currentSigner is normally read from the signing copy.
 func (c *cluster) observeUserProvidedCA(a *authority) {
-	if a.userPair = c.readUserKeyPair(a.name); a.userPair != nil {
-		a.userChain = a.userPair.chain()
+	if a.providedKeyPair = c.readUserKeyPair(a.name); a.providedKeyPair != nil {
+		a.userChain = a.providedKeyPair.chain()
 		a.forbiddenHosts = c.hostsForbiddenByNewCA(a)
-		if a.userPair.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
-			a.newestPair = a.userPair
+		if a.providedKeyPair.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
+			a.newestKeyPair = a.providedKeyPair
 		}
 	}
-	if a.currentSigner = c.readKeyPair(signingCopyName(a.name)); a.currentSigner == nil && len(a.trustedNow) == 0 {
-		a.currentSigner = a.newestPair // the nodes trust no CA yet, so there is nothing to wait for
+	if a.currentSigner = c.readKeyPair(userCACopySecretName(a.name)); a.currentSigner == nil && len(a.currentTrust) == 0 {
+		a.currentSigner = a.newestKeyPair // the nodes trust no CA yet, so there is nothing to wait for
 	}
 	if a.currentSigner == nil {
 		a.currentSigner = c.readKeyPair(a.name) // the key pair that signed before the user provided a CA
@@ -136,8 +137,8 @@ func (c *cluster) observeUserProvidedCA(a *authority) {
 func (c *cluster) secretsToDisown(authorities ...*authority) []*corev1.Secret {
 	var disowned []*corev1.Secret
 	for _, a := range authorities {
-		for _, live := range []*corev1.Secret{c.Secrets[a.name], c.Secrets[publishedSecretName(a.name)]} {
-			if !a.isUserProvided || live == nil || !c.hasOperatorLabels(live) {
+		for _, live := range []*corev1.Secret{c.Secrets[a.name], c.Secrets[caCertSecretName(a.name)]} {
+			if !a.isUserProvided || live == nil || !c.hasSluiceLabels(live) {
 				continue
 			}
 			s := live.DeepCopy()

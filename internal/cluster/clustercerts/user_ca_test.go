@@ -324,7 +324,7 @@ func TestWarningExplainsWhyAUserProvidedCACannotBeRead(t *testing.T) {
 	}
 }
 
-func TestExpiryWarningStaysWhileNodesStillServeTheOldCertificateOfARenewedCA(t *testing.T) {
+func TestExpiryWarningRemainsAfterCARenewalUntilNodeCertificatesAreReissued(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 48)
 	root := w.below(nil, "root", newKey(), 20)

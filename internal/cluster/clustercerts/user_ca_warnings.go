@@ -8,7 +8,6 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/tlskeys"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -28,7 +27,7 @@ func LabelCommand(k *apiv1.Kafka, secrets []string) string {
 
 // userCAWarnings returns the warnings that ask the user to provide, repair or renew their own CA.
 func (c *cluster) userCAWarnings(a *authority) []Warning {
-	published := publishedSecretName(a.name)
+	published := caCertSecretName(a.name)
 	if !a.isUserProvided {
 		if !DeclaresCA(c.Kafka, a.name) {
 			return nil
@@ -36,7 +35,7 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 		return []Warning{{"GeneratedCAInUse", fmt.Sprintf("generateCertificateAuthority is false, but the cluster keeps the CA that Sluice generated, because clients may depend on it: "+
 			"remove that field, or put your own CA into Secrets %s and %s as docs/reference/certificates.md describes", a.name, published)}}
 	}
-	warnings := []Warning{{"CertificateMissing", c.describeUnreadableCA(a)}, a.ignoredRootWarning()}
+	warnings := []Warning{{"CertificateMissing", c.describeUnreadableCA(a)}, a.untrustedRootCAWarning()}
 	if len(a.forbiddenHosts) > 0 {
 		warnings = append(warnings, Warning{reasonNamesForbidden,
 			fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
@@ -52,17 +51,17 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 // message is empty if the user's key pair is readable. It is also empty if the user has left out the key of a clients CA on
 // purpose, because brokers need only the certificate to verify clients.
 func (c *cluster) describeUnreadableCA(a *authority) string {
-	isTrustedWithoutKey := len(a.userChain) > 0 && a.nextSigner == nil
-	if a.userPair != nil || isTrustedWithoutKey && c.isKeyOmitted(a) {
+	isTrustedWithoutKey := len(a.userChain) > 0 && a.desiredSigner == nil
+	if a.providedKeyPair != nil || isTrustedWithoutKey && c.isKeyOmitted(a) {
 		return ""
 	}
 	message := "your own CA cannot be read: " + c.explainWhyUnreadable(a)
 	switch {
-	case a.nextSigner != nil:
-		return message + ". A copy signs until " + formatTime(a.nextSigner.ca.NotAfter)
+	case a.desiredSigner != nil:
+		return message + ". A copy signs until " + formatTime(a.desiredSigner.ca.NotAfter)
 	case isTrustedWithoutKey:
 		return message + ". Brokers trust the CA without its key, so leave " + entryCAKey + " empty if you sign users' certificates yourself"
-	case len(a.trustedNow) == 0:
+	case len(a.currentTrust) == 0:
 		c.recheckAt(c.Now.Add(userCAPollInterval))
 		return message + ". The nodes wait for this CA"
 	}
@@ -77,10 +76,10 @@ func (c *cluster) hasPrivateKey(a *authority) bool {
 
 // explainWhyUnreadable returns the first problem that it finds with the Secrets of a user-provided CA, and how to fix it.
 func (c *cluster) explainWhyUnreadable(a *authority) string {
-	published := publishedSecretName(a.name)
+	published := caCertSecretName(a.name)
 	needed := []string{a.name, published}
 	unread := slices.DeleteFunc(slices.Clone(needed), func(name string) bool { return !slices.Contains(c.UnreadSecrets, name) })
-	if a.trustFile == brokerconfig.FileClientsCA && a.nextSigner == nil {
+	if a.isClientsCA() && a.desiredSigner == nil {
 		needed = []string{published} // a clients CA works without a key
 	}
 	absent := slices.DeleteFunc(needed, func(name string) bool { return c.Secrets[name] != nil })

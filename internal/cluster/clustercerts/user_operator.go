@@ -20,7 +20,7 @@ func userOperatorSecretNames(cluster string) []string {
 func (c *cluster) userOperatorSecret() *corev1.Secret {
 	name := userOperatorCertificateName(c.Kafka.Name)
 	for _, cert := range c.certificates {
-		if cert.desired.Name == name && cert.inSecret != nil {
+		if cert.desired.Name == name && cert.issuedCert != nil {
 			source := cert.desired.Spec.SecretName
 			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecretNames(c.Kafka.Name)[1]), Data: map[string][]byte{
 				"entity-operator.crt": c.secretData(source, corev1.TLSCertKey),

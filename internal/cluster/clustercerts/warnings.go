@@ -14,12 +14,13 @@ import (
 var secretsUnreadableWarning = Warning{"CertificatesUnknown",
 	"the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"}
 
-// warnings returns the warnings about the cluster's certificates and CAs. A warning that does not apply has an empty
-// message, and the caller drops it. The warnings are derived from the contents of the Secrets, because the status of a
-// Certificate goes stale if cert-manager stops.
-func (c *cluster) warnings(unverifiedSecrets []string, clusterCA, clientsCA *authority) []Warning {
+// warnings returns the warnings about the cluster's certificates and CAs. A warning that does not apply has an empty message,
+// and the caller drops it. The warnings are derived from the contents of the Secrets, because the status of a Certificate
+// goes stale if cert-manager stops. untrustedSecrets names the Secrets with a certificate from the user's cert-manager issuer
+// that no CA trusted by clients verifies.
+func (c *cluster) warnings(untrustedSecrets []string, clusterCA, clientsCA *authority) []Warning {
 	groups := c.groupByState()
-	if clusterCA.cannotSign() && clusterCA.newestPair == nil {
+	if clusterCA.cannotSign() && clusterCA.newestKeyPair == nil {
 		groups[certMissing] = &certGroup{} // no certificate can be issued, and the warning about the CA says why
 	}
 	all := []Warning{
@@ -29,7 +30,7 @@ func (c *cluster) warnings(unverifiedSecrets []string, clusterCA, clientsCA *aut
 			formatTime(groups[certExpired].firstExpiry) +
 			", and connections with it are refused: check that cert-manager runs")},
 		{"InvalidIssuer", c.describeIssuerProblem()},
-		{"InvalidIssuer", (&certGroup{secrets: unverifiedSecrets}).formatMessage(
+		{"InvalidIssuer", (&certGroup{secrets: untrustedSecrets}).formatMessage(
 			"no CA that clients get verifies the certificate of your issuer in %s, and no broker begins to show it: " +
 				"put the CA into a Secret, and name that in the annotation " + apiv1.AnnotationClusterIssuerCA)},
 	}
@@ -42,7 +43,7 @@ func (c *cluster) warnings(unverifiedSecrets []string, clusterCA, clientsCA *aut
 		all = append(all, Warning{"ReplacingCA", c.describeReplacement(a)}, Warning{"ReplacingCA", a.describeOldCATrust()})
 		all = append(all, c.userCAWarnings(a)...)
 	}
-	return append(all, c.staleChainWarning(clusterCA), c.ignoredAnnotationWarning())
+	return append(all, c.previousCAExpiryWarning(clusterCA), c.ignoredAnnotationWarning())
 }
 
 // ignoredAnnotationWarning warns if the Secret of a CA has an annotation that only Strimzi acts on.
@@ -91,7 +92,8 @@ func (c *cluster) describeMissingCertificates(group *certGroup) string {
 	if c.CanStartPlain {
 		message += ". To start without encryption, annotate this Kafka with " + apiv1.AnnotationEncryption + "=false"
 	}
-	group.minQuoteLength = maxMessageLength // cert-manager gives the cause, such as a denied request, only at the end of a long message
+	// Keep more of cert-manager's error than usual, because it gives the cause, such as a denied request, only at its end.
+	group.errorLengthToKeep = maxMessageLength
 	return group.formatMessage(message)
 }
 
@@ -102,7 +104,7 @@ func (g *certGroup) formatMessage(format string) string {
 		return ""
 	}
 	text := fmt.Sprintf(format, formatSecretNames(g.secrets))
-	return text + words.CutEnd(g.certManagerError, max(maxMessageLength-len(text), g.minQuoteLength, maxMessageLength/3))
+	return text + words.CutEnd(g.certManagerError, max(maxMessageLength-len(text), g.errorLengthToKeep, maxMessageLength/3))
 }
 
 func formatSecretNames(names []string) string {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-func TestWarningsReportMissingExpiredAndOverdueCertificates(t *testing.T) {
+func TestSluiceWarnsWhenACertificateIsMissingExpiredOrNotRenewed(t *testing.T) {
 	t.Parallel()
 	const days = 24 * time.Hour
 	w := newWorld(t, 7)
@@ -110,7 +110,7 @@ func TestReconciliationIsRequeuedInTimeToWarnOfUnrenewedAndExpiredCertificates(t
 	}
 }
 
-func TestWarningsOfLargeClustersAreShort(t *testing.T) {
+func TestWarningsStayShortWhenAClusterHasManyNodes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 9)
 	w.pass(10 * time.Minute)
@@ -131,7 +131,7 @@ func TestWarningsOfLargeClustersAreShort(t *testing.T) {
 }
 
 // The message is that of failIssueCertificate in cert-manager, for a request that an approver has denied.
-func TestWarningQuotesWhyACertificateRequestWasDenied(t *testing.T) {
+func TestWarningExplainsWhyACertificateRequestWasDenied(t *testing.T) {
 	t.Parallel()
 	const cause = "No policy approved this request: [company: spec.allowed.isCA: Invalid value: true: false]"
 	w := newWorld(t, 10)

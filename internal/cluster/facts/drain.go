@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// This file estimates whether the remaining brokers have enough disk space for a scale-down. It uses only the broker and
-// disk sizes that the operator has published in a ConfigMap, and does not ask Kafka.
+// This file estimates whether the remaining brokers have enough disk space for a scale-down. It uses only the cluster's
+// "facts", the summary of its brokers and disks that the operator publishes in a ConfigMap, and does not ask Kafka.
 
 // Drain describes a planned scale-down, in which all replicas move off the brokers in Leaving.
 type Drain struct {
@@ -61,15 +61,16 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 			cluster.Incoming += bytes
 			rack.addRackBoundData(b, bytes)
 		case b.Cordoned != nil && *b.Cordoned && !b.Draining:
-			// A cordoned broker gets no replicas, so it is no destination. The exception is a broker that is cordoned only
-			// because it is Draining: if this drain does not include it, it counts as a destination.
+			// A cordoned broker gets no replicas, so it is no destination. A Draining broker that is not in drain.Leaving
+			// does count as a destination: it was cordoned for an earlier scale-down, and the scale-down that is estimated
+			// here keeps it.
 		default:
 			cluster.addBroker(b, drain.DiskLimit)
 			rack.addBroker(b, drain.DiskLimit)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(drain.NewDisks)) {
-		cluster.addBroker(Broker{ID: id, Volumes: []Volume{{Capacity: min(drain.NewDisks[id], maxAmount)}}}, drain.DiskLimit)
+		cluster.addBroker(Broker{ID: id, Volumes: []Volume{{Capacity: min(drain.NewDisks[id], maxCountOrBytes)}}}, drain.DiskLimit)
 		cluster.hasNewBrokers = true
 	}
 	if cluster.Brokers == 0 {
@@ -124,6 +125,7 @@ func (d Destination) Usage() float64 {
 // date, so it assumes the least data and the most free space that they allow. It returns false if any size is unknown or
 // estimated.
 func (d Destination) Overflows() bool {
-	minIncoming := float64(d.Incoming) - max(minBytesChange, bytesTolerance*float64(d.Incoming))
+	// The published size is not updated until the real size differs from it by both minBytesChangeToPublish and bytesTolerance.
+	minIncoming := float64(d.Incoming) - max(minBytesChangeToPublish, bytesTolerance*float64(d.Incoming))
 	return !d.Estimated && !d.hasNewBrokers && len(d.Unmeasured) == 0 && minIncoming > d.maxFreeBytes
 }

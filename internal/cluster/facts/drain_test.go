@@ -57,7 +57,7 @@ func randomCluster(random *rand.Rand) (cluster *simulated.Cluster, brokers int) 
 }
 
 // The planner is the oracle: admission must not say that data does not fit if a plan moves all of it.
-func TestScaleDownDiskEstimateReportsNoOverflowIfAllReplicasFit(t *testing.T) {
+func TestDiskSpaceIsNotReportedAsInsufficientIfAllReplicasFit(t *testing.T) {
 	t.Parallel()
 	outcomes := map[string]int{}
 	for seed := range uint64(300) {

@@ -131,10 +131,10 @@ func Decode(cm *corev1.ConfigMap) (Cluster, error) {
 // Limits on the facts that Decode accepts. Anyone who may write ConfigMaps in a namespace can forge the facts of its
 // clusters, and must not be able to slow down the operator for everyone else.
 const (
-	maxBrokers     = 5000
-	maxVolumes     = 100     // per broker
-	maxTopicLength = 249     // characters of a topic's name
-	maxAmount      = 1 << 50 // for replica counts and bytes, so that sums over all brokers fit into 63 bits
+	maxBrokers      = 5000
+	maxVolumes      = 100     // per broker
+	maxTopicLength  = 249     // characters of a topic's name
+	maxCountOrBytes = 1 << 50 // for replica counts and bytes, so that sums over all brokers fit into 63 bits
 )
 
 // validate returns an error for impossible values, and for values above the limits.
@@ -180,10 +180,10 @@ func (t *TopicFactor) validate() error {
 }
 
 func (b Broker) validate() error {
-	if b.Replicas != nil && !isValidAmount(*b.Replicas) {
+	if b.Replicas != nil && !isValidCountOrBytes(*b.Replicas) {
 		return fmt.Errorf("%d replicas", *b.Replicas)
 	}
-	if !isValidAmount(b.RackBoundReplicas) {
+	if !isValidCountOrBytes(b.RackBoundReplicas) {
 		return fmt.Errorf("%d replicas that are bound to its rack", b.RackBoundReplicas)
 	}
 	if len(b.Volumes) > maxVolumes {
@@ -191,7 +191,7 @@ func (b Broker) validate() error {
 	}
 	seen := map[int64]bool{}
 	for _, v := range b.Volumes {
-		if v.ID < 0 || !isValidAmount(v.Replicas) || !isValidAmount(v.Bytes) || !isValidAmount(v.Capacity) || !isValidAmount(v.Used) || seen[v.ID] {
+		if v.ID < 0 || !isValidCountOrBytes(v.Replicas) || !isValidCountOrBytes(v.Bytes) || !isValidCountOrBytes(v.Capacity) || !isValidCountOrBytes(v.Used) || seen[v.ID] {
 			return fmt.Errorf("volume %d is given twice, or something of it is negative or too large", v.ID)
 		}
 		seen[v.ID] = true
@@ -199,7 +199,7 @@ func (b Broker) validate() error {
 	return nil
 }
 
-func isValidAmount(amount int64) bool { return amount >= 0 && amount <= maxAmount }
+func isValidCountOrBytes(amount int64) bool { return amount >= 0 && amount <= maxCountOrBytes }
 
 // normalize returns a copy of the facts with sorted lists, rounded sizes, and times in whole seconds of UTC.
 func normalize(f Cluster) Cluster {
@@ -233,7 +233,7 @@ func truncateToSeconds(t *time.Time) *time.Time {
 }
 
 // roundToThreeDigits keeps three significant digits, because sizes change all the time and are used only for estimates. It
-// never rounds a valid size up beyond maxAmount.
+// never rounds a valid size up beyond maxCountOrBytes.
 func roundToThreeDigits(bytes int64) int64 {
 	unit := int64(1)
 	for bytes/unit >= 1000 {
@@ -243,7 +243,7 @@ func roundToThreeDigits(bytes int64) int64 {
 	if bytes%unit*2 >= unit && unit > 1 {
 		digits++
 	}
-	return min(digits*unit, max(bytes, maxAmount))
+	return min(digits*unit, max(bytes, maxCountOrBytes))
 }
 
 // Broker returns what is known of a broker.
@@ -292,5 +292,5 @@ func (b Broker) ReplicaCount() (int64, bool) {
 	return max(onVolumes, *b.Replicas), true
 }
 
-// cappedSum returns a+b, capped at maxAmount, so that sums over a broker's volumes cannot overflow.
-func cappedSum(a, b int64) int64 { return min(a+b, maxAmount) }
+// cappedSum returns a+b, capped at maxCountOrBytes, so that sums over a broker's volumes cannot overflow.
+func cappedSum(a, b int64) int64 { return min(a+b, maxCountOrBytes) }

@@ -86,8 +86,9 @@ func volumesOf(broker int32, dirs []observed.LogDir) (volumes []Volume) {
 			continue
 		}
 		v := Volume{ID: id, Replicas: d.Replicas, Bytes: d.Bytes}
-		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB. Their capacity is left unknown.
-		if d.Total > 0 && d.Usable >= 0 && isValidAmount(d.Total) {
+		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB. That is above maxCountOrBytes (1 PiB), so
+		// their capacity is left unknown.
+		if d.Total > 0 && d.Usable >= 0 && isValidCountOrBytes(d.Total) {
 			v.Capacity, v.Used = d.Total, max(0, d.Total-d.Usable)
 		}
 		volumes = append(volumes, v)

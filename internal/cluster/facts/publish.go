@@ -18,25 +18,26 @@ const (
 	// refreshInterval is how often the facts are rewritten if only small size changes have occurred, or to keep them from
 	// expiring. Writes are kept rare because each causes an event for all watchers.
 	refreshInterval = 10 * time.Minute
-	// Lifetime is how long the facts of a cluster that Strimzi runs are valid.
+	// Lifetime is how long the facts of a cluster that Strimzi runs are valid (see Cluster.ExpiresAt). The operator's health
+	// monitor renews them only while it can observe Kafka. The facts of a cluster that Sluice runs do not expire.
 	Lifetime = refreshInterval + 5*time.Minute
 
 	// A size change is written immediately in two cases:
 	//
-	//   - The size of a volume's replicas has changed by more than minBytesChange, and also by more than bytesTolerance
+	//   - The size of a volume's replicas has changed by more than minBytesChangeToPublish, and also by more than bytesTolerance
 	//     (5%).
 	//   - The usage or capacity of a volume's file system has changed by more than diskTolerance (1%) of its capacity.
-	minBytesChange = 20_000_000
-	bytesTolerance = 0.05
-	diskTolerance  = 0.01
+	minBytesChangeToPublish = 20_000_000
+	bytesTolerance          = 0.05
+	diskTolerance           = 0.01
 )
 
 // Next returns the ConfigMap that should replace stored, or nil if there is nothing to write. stored is nil if no ConfigMap
 // exists yet. Normally the result holds the current facts. If Kafka did not answer, current is nil, and the result holds the
-// stored facts with UnobservedSince set to at.
-func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, at time.Time) (*corev1.ConfigMap, error) {
+// stored facts with UnobservedSince set to now.
+func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, now time.Time) (*corev1.ConfigMap, error) {
 	if current == nil {
-		if current = withUnobservedSince(stored, at); current == nil {
+		if current = withUnobservedSince(stored, now); current == nil {
 			return nil, nil
 		}
 	}
@@ -112,6 +113,6 @@ func withoutSizesAndTimes(c Cluster) Cluster {
 
 func (v Volume) differsMuchFrom(before Volume) bool {
 	change := func(a, b int64) float64 { return float64(max(a-b, b-a)) }
-	return change(v.Bytes, before.Bytes) > max(minBytesChange, bytesTolerance*float64(before.Bytes)) ||
+	return change(v.Bytes, before.Bytes) > max(minBytesChangeToPublish, bytesTolerance*float64(before.Bytes)) ||
 		max(change(v.Used, before.Used), change(v.Capacity, before.Capacity)) > diskTolerance*float64(before.Capacity)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
-func TestOnlyLargeDiskUsageChangesAreWrittenToTheConfigMapImmediately(t *testing.T) {
+func TestDiskUsageIsPublishedImmediatelyOnlyIfItChangesSignificantly(t *testing.T) {
 	t.Parallel()
 	with := func(v facts.Volume, after time.Duration) facts.Cluster {
 		return facts.Cluster{ObservedAt: now.Add(after), Brokers: []facts.Broker{{Volumes: []facts.Volume{v}}}}

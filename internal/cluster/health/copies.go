@@ -86,6 +86,8 @@ func (c *Cluster) reassignmentFindings() (stuck, inFlight findings) {
 			continue
 		}
 		downTargets := brokerids.Both(p.Adding, down)
+		// A partition that is missing from Kafka's metadata is known only from its reassignment, so it may well have a
+		// leader.
 		if len(downTargets) > 0 || p.Leader < 0 && !p.Unlisted {
 			blocked.partitions.add(p)
 			blocked.missingBrokers = append(blocked.missingBrokers, downTargets...)
@@ -104,6 +106,7 @@ func (c *Cluster) notices() findings {
 	_, found := c.reassignmentFindings()
 	var demoted []int32
 	for _, b := range c.Registration.Brokers {
+		// Sluice records each demoted broker in a cluster-wide dynamic config, sluice.demoted.<broker ID>.
 		if c.defaultBrokerConfig.Demotes(b.ID) {
 			demoted = append(demoted, b.ID)
 		}

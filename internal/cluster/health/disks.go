@@ -30,6 +30,8 @@ func (c *Cluster) findDiskProblems() (found diskProblems) {
 				// Compute with floats: elastic file systems report sizes so large that multiplying them by 100 would overflow
 				// an int64.
 				disk.UsedPercent = int(100 * float64(d.Total-d.Usable) / float64(d.Total))
+				// The user may allow rebalances to fill disks beyond NearlyFullPercent (DiskLimit). A disk within that limit
+				// is not reported.
 				if disk.UsedPercent >= max(NearlyFullPercent, int(math.Round(100*c.DiskLimit))) {
 					found.nearlyFull = append(found.nearlyFull, disk)
 				}

@@ -102,14 +102,14 @@ func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 // BrokersDown returns the sorted IDs of the brokers that have replicas but are fenced or not registered. Stopped brokers
 // without replicas are left out, because Kafka keeps the registration of a removed broker.
 func (c *Cluster) BrokersDown() (down []int32) {
-	isRunningOrListed := map[int32]bool{}
+	skip := map[int32]bool{} // the brokers that are running, or already in down
 	for _, b := range c.Registration.Brokers {
-		isRunningOrListed[b.ID] = !b.Fenced
+		skip[b.ID] = !b.Fenced
 	}
 	for i := range c.Partitions {
 		for _, id := range c.Partitions[i].Replicas {
-			if !isRunningOrListed[id] {
-				isRunningOrListed[id] = true
+			if !skip[id] {
+				skip[id] = true
 				down = append(down, id)
 			}
 		}

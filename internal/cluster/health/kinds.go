@@ -37,7 +37,9 @@ const (
 	UnknownQuorum Kind = "UnknownQuorum"
 	HiddenTopics  Kind = "HiddenTopics"
 	UnknownMinISR Kind = "UnknownMinISR"
-	// UncappedMinISR means that min.insync.replicas is above the replication factor, on a Kafka 3 that may not cap it.
+	// UncappedMinISR means that min.insync.replicas is above the replication factor on Kafka 3. Some releases of Kafka 3 then
+	// use the replication factor as the minimum, and others refuse every write with acks=all. Sluice cannot observe which
+	// applies.
 	UncappedMinISR      Kind = "UncappedMinISR"
 	BrokersNotAnswering Kind = "BrokersNotAnswering"
 	// BrokersCutOff means that brokers lag behind the controllers' metadata log, but are not fenced yet.

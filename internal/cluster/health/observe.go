@@ -16,12 +16,15 @@ import (
 type Kafka interface {
 	metadata.Kafka
 	metadata.LogReader
+	// ListedPartitions returns the partitions in Kafka's metadata, without reading their reassignments.
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 	EligibleLeaders(ctx context.Context, topics []string) (map[observed.TopicPartition][]int32, error)
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	DefaultConfig(ctx context.Context) (observed.Config, error)
+	// HiddenPattern returns a topic name or prefix from the ACLs that the Kafka user is not allowed to describe, or an empty
+	// string.
 	HiddenPattern(ctx context.Context) (string, error)
 }
 
@@ -60,6 +63,7 @@ type Cluster struct {
 // errors are part of the result. It makes at most two calls for each running broker, plus a fixed number of calls for the
 // whole cluster.
 func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
+	// Read the metadata, and check against the controller quorum and a second broker that it is up to date.
 	view, err := metadata.ReadConfirmed(ctx, kafka)
 	if err != nil {
 		return nil, err

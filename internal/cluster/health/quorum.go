@@ -46,6 +46,7 @@ func (c *Cluster) laggingControllerFindings() findings {
 		return nil
 	}
 	quorum, _ := c.Quorum.Get()
+	// The field Brokers holds node IDs, which here are those of controllers.
 	return findings{{Kind: ControllersBehind, Brokers: behind, Message: fmt.Sprintf("Down or behind the active controller: %s. The quorum needs %d of its %d voters",
 		words.Named("controller", behind, maxListedItems), quorum.Majority(), len(quorum.Voters))}}
 }
@@ -57,6 +58,8 @@ func (c *Cluster) uncertainMetadataFindings(stopped []int32) (found findings) {
 		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.Stale.Error()})
 	}
 	quorum, known := c.Quorum.Get()
+	// Three errors are not reported here: a missing active controller has its own finding, some clusters never show their
+	// quorum (ErrQuorumHidden), and the code that observed the cluster may not have queried it (ErrNotAsked).
 	if err := c.Quorum.Err(); !known && !c.LacksController() && !errors.Is(err, observed.ErrQuorumHidden) && !errors.Is(err, observed.ErrNotAsked) {
 		found.addError(UnknownQuorum, "The controller quorum could not be read", err)
 	}

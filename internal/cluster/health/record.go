@@ -57,7 +57,8 @@ const (
 	keyProblems = "problems"
 )
 
-// Findings returns the problems of the report as one list, without the notices.
+// Findings returns the findings in Broken, Risks and Unknown as one list. It leaves out Notices, which describe harmless
+// states such as a reassignment in flight.
 func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
 
 // Next returns the record after a new observation. A state or a problem that persists keeps its Since time.

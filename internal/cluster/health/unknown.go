@@ -28,6 +28,7 @@ func (c *Cluster) UnknownFor(outage Outage) []Finding {
 // assumed to stop, so they are not reported for failing to answer.
 func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
 	found := c.uncertainMetadataFindings(stopped)
+	// hidden lists the topics that ACLs forbid the Kafka user to describe. After an error, it is unknown whether any exist.
 	hidden, _ := c.HiddenTopics.Get()
 	found.addTopics(HiddenTopics, "This user may not describe %s", hidden, nil)
 	found.addError(HiddenTopics, "Topics may be hidden from this user", c.HiddenTopics.Err())
@@ -39,7 +40,9 @@ func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
 		case p.Unlisted && slices.Contains(hidden, p.Topic): // already reported as a hidden topic
 		case !known:
 			minISRUnknown.add(p)
-		case minISR > len(p.Replicas) && c.Registration.OnlyRunning: // OnlyRunning identifies Kafka before 4.0
+		case minISR > len(p.Replicas) && c.Registration.OnlyRunning:
+			// Only Kafka before 4.0 leaves stopped brokers out of its list of brokers, so that identifies the version. Later
+			// versions cap min.insync.replicas at the replication factor.
 			minISRAboveFactor.add(p)
 		}
 	}
