@@ -115,7 +115,7 @@ func (l Listener) describeRequirements() string {
 		text += " and a client certificate"
 	}
 	if !l.TLS {
-		text += " without TLS"
+		text += " and no TLS"
 	}
 	return text
 }

@@ -58,7 +58,7 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 	}
 	dynamicDefaults, ok := live.Default.Get()
 	if !ok {
-		return DefaultChange{Unobserved: fmt.Errorf("the options of all brokers could not be read: %w", live.Default.Err())}
+		return DefaultChange{Unobserved: fmt.Errorf("the cluster-wide default options could not be read: %w", live.Default.Err())}
 	}
 	d := clusterDefaults{live: live, dynamicDefaults: dynamicDefaults, hasControllerOnlyNodes: len(files) < nodeCount}
 	names := []iter.Seq[string]{maps.Keys(dynamicDefaults)}

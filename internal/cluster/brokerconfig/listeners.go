@@ -33,7 +33,7 @@ func WhyClosed(l apiv1.KafkaListener) string {
 	case l.Type != apiv1.ListenerInternal && !IsExternal(l):
 		return "Sluice does not support its type: use internal, nodeport or loadbalancer"
 	case !isAuthenticationSupported(l):
-		return "Sluice does not support its authentication: use scram-sha-512, or tls together with tls: true"
+		return "Sluice does not support its authentication: use the type scram-sha-512, or use the type tls on a listener that has tls: true"
 	}
 	return ""
 }

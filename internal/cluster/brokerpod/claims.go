@@ -73,7 +73,7 @@ func renderPVC(in Input, v brokerconfig.Volume, labels, annotations map[string]s
 		pvc.OwnerReferences = []metav1.OwnerReference{ownerReference(in.Kafka)}
 	}
 	if spec.Size == "" {
-		path.child("size").report("required for a persistent claim: write a size such as 100Gi")
+		path.child("size").report("required for a PVC: write a size such as 100Gi")
 	} else if size := parseQuantity(spec.Size, path.child("size")); size != nil {
 		pvc.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: *size}
 	}

@@ -113,7 +113,7 @@ func TestPVCUpdateMakesOnlyChangesThatKubernetesAllows(t *testing.T) {
 func TestInvalidPVCSettingsAreReportedWithTheirField(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ pool, want string }{
-		"no size":                       {`{spec: {storage: {size: ""}}}`, "KafkaNodePool dual: spec.storage.size: required for a persistent claim"},
+		"no size":                       {`{spec: {storage: {size: ""}}}`, "KafkaNodePool dual: spec.storage.size: required for a PVC"},
 		"a size that is none":           {`{spec: {storage: {size: 10 GB}}}`, `KafkaNodePool dual: spec.storage.size: "10 GB"`},
 		"the same of a JBOD volume":     {`{spec: {storage: {type: jbod, volumes: [{id: 5, type: ephemeral}, {id: 2, type: persistent-claim, size: x}]}}}`, `spec.storage.volumes[1].size: "x"`},
 		"a selector that is none":       {`{spec: {storage: {selector: nvme}}}`, "spec.storage.selector: "},

@@ -80,6 +80,6 @@ func checkListenerWideSettings(c brokerconfig.ListenerConfiguration, path fieldR
 		path.child("preferredNodePortAddressType").report("must be one of %q", brokerconfig.NodeAddressTypes)
 	}
 	if s := c.Certificate; s != nil && (s.SecretName == "" || s.Certificate == "" || s.Key == "") {
-		path.child("brokerCertChainAndKey").report("needs secretName, and in certificate and key the names of two entries of that Secret")
+		path.child("brokerCertChainAndKey").report("is incomplete: set the field secretName to a Secret, and the fields certificate and key to names of entries in that Secret")
 	}
 }

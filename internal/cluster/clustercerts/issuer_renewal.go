@@ -7,6 +7,7 @@ import (
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -48,7 +49,9 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
 	// not have. Requesting the probe again would make them reject the probe too.
 	if probe.mayBeVerifiedBy(trusted) && len(c.secretsWithUntrustedIssuer(trusted)) > 0 {
-		return nil, c.expiryWarning(subject, ca.NotAfter, "Sluice requests new certificates once clients get the issuer's new CA, as the warning InvalidIssuer describes")
+		return nil, c.expiryWarning(subject, ca.NotAfter,
+			"put the issuer's new CA into a Secret, and name that Secret in the annotation "+apiv1.AnnotationClusterIssuerCA+
+				". Sluice then publishes that CA to clients, and requests new certificates")
 	}
 
 	retryAt := nextRetry(ca, c.lastRequestTime(probe))

@@ -82,7 +82,7 @@ func TestTrustBundleContainsTheCAThatIsConfiguredForTheIssuer(t *testing.T) {
 	if trust := []byte(w.decision.ClientsTrust); !has(trust, parseAll(root)[0]) || has(trust, corporate) {
 		t.Error("clients do not get the given CA")
 	}
-	w.wantWarning("no CA that clients get verifies")
+	w.wantWarning("clients cannot verify your issuer's certificate")
 	w.issuerCA.Data["root.pem"], w.changed = w.secrets["corporate"].Data[corev1.TLSCertKey], true
 	w.pass(time.Minute)
 	w.wantWarning("")

@@ -43,7 +43,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 		combined, err := l.combinedPEM(c.Now)
 		if err != nil {
 			d.Warnings = append(d.Warnings, Warning{reasonInvalidListenerCertificate, fmt.Sprintf(
-				"brokerCertChainAndKey of listener %s: %s. Brokers keep the previous certificate, or wait",
+				"brokerCertChainAndKey of listener %s: %s. Brokers keep the previous certificate, and cannot start if there is none",
 				l.Listener.Name, words.CutEnd(err.Error(), maxMessageLength))})
 			combined = c.secretData(name, certmanagerv1.CertificateOutputFormatCombinedPEMKey)
 		}

@@ -69,7 +69,8 @@ func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certi
 	subject := "the name constraints of " + caDescription + " forbid "
 	if cert := c.firstCertIfAllHaveForbiddenHosts(group); cert != nil {
 		return Warning{reasonNamesForbidden, subject + words.List(hostsForbiddenBy(cert.chain, hostsIn(cert.live)), words.Few) +
-			", so clients that check them refuse the nodes' certificates. When no client uses these names, have all nodes' certificates issued without them: " +
+			", so clients that check the constraints reject the nodes' certificates. When no client uses these names, " +
+			"delete one Certificate, and Sluice then removes the names from the certificates of all nodes: " +
 			words.Kubectl("delete", "certificate", []string{cert.live.Name}, c.Kafka.Namespace)}
 	}
 	var neededByClients []string

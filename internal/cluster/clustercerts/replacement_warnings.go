@@ -20,11 +20,11 @@ const noticePeriod = 60 * day
 func (c *cluster) describeReplacement(a *authority) string {
 	switch {
 	case a.awaitsTrust && a.isUserProvided:
-		return fmt.Sprintf("your own CA in Secret %s has changed: the new one signs %s", a.name, a.describeSigningStart())
+		return fmt.Sprintf("your own CA in Secret %s has changed: the new CA signs certificates %s", a.name, a.describeSigningStart())
 	case a.awaitsTrust && a.currentSigner == nil:
-		return fmt.Sprintf("the key of the CA in Secret %s was lost: a new one signs %s", a.name, a.describeSigningStart())
+		return fmt.Sprintf("the key of the CA in Secret %s was lost: a new CA signs certificates %s", a.name, a.describeSigningStart())
 	case a.awaitsTrust:
-		return fmt.Sprintf("the CA in Secret %s expires at %s: a new one signs %s",
+		return fmt.Sprintf("the CA in Secret %s expires at %s: a new CA signs certificates %s",
 			a.name, formatTime(a.currentSigner.ca.NotAfter), a.describeSigningStart())
 	case a.clientSwitchDeadline.IsZero() || !c.doClientsDependOn(a):
 		return ""
@@ -34,10 +34,10 @@ func (c *cluster) describeReplacement(a *authority) string {
 		return ""
 	}
 	if a.isClientsCA() {
-		return fmt.Sprintf("from %s brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret %s",
+		return fmt.Sprintf("starting at %s, brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret %s",
 			formatTime(a.clientSwitchDeadline), caCertSecretName(a.name))
 	}
-	return fmt.Sprintf("from %s brokers show certificates of a new CA: by then, restart all clients that do not have the current Secret %s",
+	return fmt.Sprintf("starting at %s, brokers present certificates of a new CA: by then, restart all clients that do not have the current Secret %s",
 		formatTime(a.clientSwitchDeadline), caCertSecretName(a.name))
 }
 
@@ -52,19 +52,20 @@ func (a *authority) describeOldCATrust() string {
 	if unusedSince, err := time.Parse(time.RFC3339, a.oldCAUnusedSince); err == nil {
 		until = formatTime(unusedSince.Add(propagationDelay))
 	}
-	return fmt.Sprintf("the nodes also trust an earlier CA than that in Secret %s until %s, and need up to two minutes to drop it", a.name, until)
+	return fmt.Sprintf("the CA in Secret %s has replaced an old CA, which the nodes still trust until %s. "+
+		"The nodes then need up to two minutes to stop trusting the old CA", a.name, until)
 }
 
 // describeSigningStart says, as part of a message, when a new CA that the nodes do not all trust yet will begin to sign.
 func (a *authority) describeSigningStart() string {
 	if trustedSince, err := time.Parse(time.RFC3339, a.newCATrustedSince); err == nil {
-		return "from " + formatTime(trustedSince.Add(propagationDelay))
+		return "starting at " + formatTime(trustedSince.Add(propagationDelay))
 	}
-	const afterPodsReady = "five minutes after all pods are ready"
+	const afterPodsReady = "starting five minutes after all pods are ready"
 	if a.trustDeadline.IsZero() {
 		return afterPodsReady
 	}
-	return afterPodsReady + ", or at the latest from " + formatTime(a.trustDeadline.Add(propagationDelay))
+	return afterPodsReady + ", or at the latest at " + formatTime(a.trustDeadline.Add(propagationDelay))
 }
 
 // doClientsDependOn reports whether clients depend on a CA, either to verify the brokers or as the issuer of their own

@@ -33,11 +33,11 @@ func TestWarningSaysWhenClientsMustSwitchToANewCA(t *testing.T) {
 	strimziCA(w, "clients-ca", begun)
 	w.pass(time.Hour)
 	const (
-		ofBrokers = "from 2027-12-01T14:00:00Z brokers show certificates of a new CA: by then, restart all clients that do not have the current Secret shop-cluster-ca-cert"
-		ofUsers   = "from 2028-01-01T00:00:00Z brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret shop-clients-ca-cert"
+		ofBrokers = "starting at 2027-12-01T14:00:00Z, brokers present certificates of a new CA: by then, restart all clients that do not have the current Secret shop-cluster-ca-cert"
+		ofUsers   = "starting at 2028-01-01T00:00:00Z, brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret shop-clients-ca-cert"
 		// Nothing issues certificates here.
-		retiring = "the nodes also trust an earlier CA than that in Secret shop-cluster-ca until five minutes after all certificates are issued again and all pods are ready, " +
-			"and need up to two minutes to drop it"
+		retiring = "the CA in Secret shop-cluster-ca has replaced an old CA, which the nodes still trust until five minutes after all certificates are issued again and all pods are ready. " +
+			"The nodes then need up to two minutes to stop trusting the old CA"
 	)
 	encrypted := apiv1.KafkaListener{Name: "tls", Port: 9093, Type: apiv1.ListenerInternal, TLS: true}
 	authenticated := encrypted
@@ -109,7 +109,7 @@ func TestCertificatesAreReissuedBeforeTheirCAExpiresEvenIfANodeIsDown(t *testing
 			w.now = w.now.AddDate(0, 0, 112)
 			w.pass(time.Hour)
 			const want = "the CA in Secret shop-cluster-ca expires at 2027-05-01T"
-			if got := replacing(w.decision); !strings.HasPrefix(got, want) || !strings.Contains(got, "five minutes after all pods are ready, or at the latest from 2027-04-26T") {
+			if got := replacing(w.decision); !strings.HasPrefix(got, want) || !strings.Contains(got, "five minutes after all pods are ready, or at the latest at 2027-04-26T") {
 				t.Errorf("warning %q", got)
 			}
 			w.now = w.now.AddDate(0, 0, 4)
@@ -129,7 +129,7 @@ func TestLostCAKeyIsReportedAndReplaced(t *testing.T) {
 	w.pass(10 * time.Minute)
 	w.replaceKey("shop-cluster-ca")
 	w.pass(2 * time.Minute)
-	if got := replacing(w.decision); !strings.HasPrefix(got, "the key of the CA in Secret shop-cluster-ca was lost: a new one signs from 2027-01-01T00:1") {
+	if got := replacing(w.decision); !strings.HasPrefix(got, "the key of the CA in Secret shop-cluster-ca was lost: a new CA signs certificates starting at 2027-01-01T00:1") {
 		t.Errorf("warning %q", got)
 	}
 	w.checkConverged()

@@ -58,7 +58,7 @@ func (c *cluster) describeUnreadableCA(a *authority) string {
 	message := "your own CA cannot be read: " + c.explainWhyUnreadable(a)
 	switch {
 	case a.desiredSigner != nil:
-		return message + ". A copy signs until " + formatTime(a.desiredSigner.ca.NotAfter)
+		return message + ". Sluice keeps signing with its last valid copy of the CA, which expires at " + formatTime(a.desiredSigner.ca.NotAfter)
 	case isTrustedWithoutKey:
 		return message + ". Brokers trust the CA without its key, so leave " + entryCAKey + " empty if you sign users' certificates yourself"
 	case len(a.currentTrust) == 0:

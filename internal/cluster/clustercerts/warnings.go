@@ -31,8 +31,8 @@ func (c *cluster) warnings(untrustedSecrets []string, clusterCA, clientsCA *auth
 			", and connections with it are refused: check that cert-manager runs")},
 		{"InvalidIssuer", c.describeIssuerProblem()},
 		{"InvalidIssuer", (&certGroup{secrets: untrustedSecrets}).formatMessage(
-			"no CA that clients get verifies the certificate of your issuer in %s, and no broker begins to show it: " +
-				"put the CA into a Secret, and name that in the annotation " + apiv1.AnnotationClusterIssuerCA)},
+			"clients cannot verify your issuer's certificate in %s with the CAs that Sluice publishes, so no broker switches to it: " +
+				"put the issuer's CA into a Secret, and name that Secret in the annotation " + apiv1.AnnotationClusterIssuerCA)},
 	}
 	if !c.NoCertManager {
 		all = append(all, Warning{"CertificateNotRenewed", groups[certOverdue].formatMessage(
@@ -80,7 +80,8 @@ func (c *cluster) describeIssuerProblem() string {
 		return words.CutEnd("the reference to your own issuer is invalid: brokers keep the certificates that they have until you correct "+
 			words.Printable(c.customIssuerErr.Error()), maxMessageLength)
 	case c.customIssuer != nil && c.customIssuer.CASecret != "" && len(c.configuredIssuerCAs()) == 0:
-		return fmt.Sprintf("Secret %s has no CA certificate in %s: clients get the one in the issued certificates, if there is one",
+		return fmt.Sprintf("Secret %s has no CA certificate in %s: add the CA of your issuer there. "+
+			"Until then, Sluice publishes to clients the CA that comes with the issued certificates, if any",
 			c.customIssuer.CASecret, c.customIssuer.CAKey)
 	}
 	return ""

@@ -46,7 +46,7 @@ func Decide(in Input) (permitted bool, why string) {
 	case in.New:
 		return true, "the cluster is new"
 	case in.Ephemeral && countByState[Waiting] == voters:
-		return true, "all storage of the cluster is ephemeral and no controller has its metadata, so it starts again, without its topics"
+		return true, "all storage of the cluster is ephemeral and no controller has the metadata, so the cluster starts again without its topics"
 	case !in.Quorum.Known():
 		return false, fmt.Sprintf("it is not known which controllers have the metadata: %v", in.Quorum.Err())
 	}

@@ -24,7 +24,7 @@ import (
 const Key = "facts.json"
 
 // ErrUnreadable means that a ConfigMap has no valid facts, so that nothing is known about the cluster.
-var ErrUnreadable = errors.New("the facts cannot be read")
+var ErrUnreadable = errors.New("the published summary of the cluster's brokers cannot be read")
 
 // Cluster is the observed state of one Kafka cluster.
 type Cluster struct {
@@ -99,11 +99,11 @@ func Labels(cluster string) map[string]string {
 func Encode(namespace, cluster string, f Cluster) (*corev1.ConfigMap, error) {
 	f = normalize(f)
 	if err := f.validate(); err != nil {
-		return nil, fmt.Errorf("encoding the facts of Kafka %s/%s: %w", namespace, cluster, err)
+		return nil, fmt.Errorf("encoding the broker summary of Kafka %s/%s: %w", namespace, cluster, err)
 	}
 	text, err := json.Marshal(f)
 	if err != nil {
-		return nil, fmt.Errorf("encoding the facts of Kafka %s/%s: %w", namespace, cluster, err)
+		return nil, fmt.Errorf("encoding the broker summary of Kafka %s/%s: %w", namespace, cluster, err)
 	}
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: Name(cluster), Labels: Labels(cluster)},
@@ -174,17 +174,17 @@ func (c Cluster) validate() error {
 
 func (t *TopicFactor) validate() error {
 	if t != nil && (t.Factor < 1 || t.Factor > math.MaxInt16 || t.Topic == "" || len(t.Topic) > maxTopicLength) {
-		return fmt.Errorf("the highest replication factor is %d of topic %.*q", t.Factor, maxTopicLength, t.Topic)
+		return fmt.Errorf("highestReplicationFactor has an invalid factor (%d) or topic name (%.*q)", t.Factor, maxTopicLength, t.Topic)
 	}
 	return nil
 }
 
 func (b Broker) validate() error {
 	if b.Replicas != nil && !isValidCountOrBytes(*b.Replicas) {
-		return fmt.Errorf("%d replicas", *b.Replicas)
+		return fmt.Errorf("the replica count %d is negative or too large", *b.Replicas)
 	}
 	if !isValidCountOrBytes(b.RackBoundReplicas) {
-		return fmt.Errorf("%d replicas that are bound to its rack", b.RackBoundReplicas)
+		return fmt.Errorf("the count %d of rack-bound replicas is negative or too large", b.RackBoundReplicas)
 	}
 	if len(b.Volumes) > maxVolumes {
 		return fmt.Errorf("%d volumes are more than %d", len(b.Volumes), maxVolumes)
@@ -192,7 +192,7 @@ func (b Broker) validate() error {
 	seen := map[int64]bool{}
 	for _, v := range b.Volumes {
 		if v.ID < 0 || !isValidCountOrBytes(v.Replicas) || !isValidCountOrBytes(v.Bytes) || !isValidCountOrBytes(v.Capacity) || !isValidCountOrBytes(v.Used) || seen[v.ID] {
-			return fmt.Errorf("volume %d is given twice, or something of it is negative or too large", v.ID)
+			return fmt.Errorf("volume %d is given twice, or its ID, its replica count or one of its sizes is negative or too large", v.ID)
 		}
 		seen[v.ID] = true
 	}

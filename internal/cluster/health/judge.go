@@ -155,7 +155,7 @@ func (c *Cluster) riskFindings() findings {
 	found.addTopics(SingleReplica, "Only one replica: %s", singleReplica.topics(), nil)
 	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpareReplica.topics(), nil)
 	found.addPartitions(TooFewRacks, "In fewer racks than possible: %s", tooFewRacks)
-	found.addPartitions(DependsOnOneRack, "In all racks, but below min.insync.replicas if one of them fails: %s", dependsOnOneRack)
+	found.addPartitions(DependsOnOneRack, "Partitions that span all racks, but fall below min.insync.replicas if one rack fails: %s", dependsOnOneRack)
 	// Throttles count as leftovers only if no partition at all is being reassigned, because a running rebalance also
 	// throttles the partitions that it will move next.
 	if throttled, _ := c.ThrottledTopics.Get(); !reassigning {

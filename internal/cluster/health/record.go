@@ -101,7 +101,7 @@ func (r Record) Data(existing map[string]string) map[string]string {
 // ParseRecord reads what Data wrote. The error names a value that it cannot read.
 func ParseRecord(data map[string]string) (r Record, err error) {
 	invalid := func(key string) (Record, error) {
-		return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", key, data[key])
+		return Record{}, fmt.Errorf("data.%s has the invalid value %.80q", key, data[key])
 	}
 	if r.State = State(data[keyState]); !slices.Contains(statesWorstFirst, r.State) {
 		return invalid(keyState)
