@@ -22,7 +22,8 @@ const (
 	// byReassignmentTool is for the replication throttles. This package never changes them, because they belong to the tool
 	// that runs a reassignment (KIP-73, KIP-455).
 	byReassignmentTool
-	// bySeparateRequest is only for cordoned.log.dirs, which is set dynamically in an Admin API request of its own (see diffCordon).
+	// bySeparateRequest is only for cordoned.log.dirs, which is set dynamically in an Admin API request of its own (see
+	// diffCordon).
 	bySeparateRequest
 )
 

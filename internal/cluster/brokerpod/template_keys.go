@@ -30,9 +30,9 @@ func recordTemplateKeys(labels, annotations map[string]string) map[string]string
 	return map[string]string{apiv1.AnnotationTemplateKeys: string(raw)}
 }
 
-// withoutMetadataRemovedFromTemplate returns a copy of a live PVC without the keys that were removed from its template, and the names of
-// those keys. Sluice's own annotations are kept, because they describe the data on the disk. Nothing is removed if the
-// recorded keys cannot be read.
+// withoutMetadataRemovedFromTemplate returns a copy of a live PVC without the keys that were removed from its template, and
+// the names of those keys. Sluice's own annotations are kept, because they describe the data on the disk. Nothing is removed
+// if the recorded keys cannot be read.
 func withoutMetadataRemovedFromTemplate(live, desired *corev1.PersistentVolumeClaim) (_ *corev1.PersistentVolumeClaim, dropped []string) {
 	var recordedKeys templateKeys
 	pvc, recordedJSON := live.DeepCopy(), live.Annotations[apiv1.AnnotationTemplateKeys]

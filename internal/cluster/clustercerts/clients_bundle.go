@@ -62,8 +62,8 @@ func bottomCAs(entry, primaryCAs []*x509.Certificate) (bottom, ignored []*x509.C
 	return bottom, ignored
 }
 
-// observeCAWithoutPrivateKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the CA's
-// certificate.
+// observeCAWithoutPrivateKey fills in the state of a user-provided clients CA that has no usable key. Brokers need only the
+// CA's certificate.
 func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
 	bundle := readCAs(c.secretData(caCertSecretName(a.name), entryCACert))
 	bottom, _ := bottomCAs(bundle, nil)

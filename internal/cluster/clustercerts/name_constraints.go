@@ -106,8 +106,8 @@ func (d Decision) Forbids(host string) bool {
 	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
-// firstCertIfAllHaveForbiddenHosts checks whether every running node already serves a certificate with a forbidden host, not counting the
-// needed internal hosts. If so, it returns the first of these certificates, and otherwise nil.
+// firstCertIfAllHaveForbiddenHosts checks whether every running node already serves a certificate with a forbidden host, not
+// counting the needed internal hosts. If so, it returns the first of these certificates, and otherwise nil.
 //
 // Such hosts are kept until the user removes them, because some clients may be using them: a client does not check the
 // constraints of CAs above the CA that it trusts.

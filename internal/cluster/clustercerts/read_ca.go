@@ -28,9 +28,9 @@ func (c *cluster) observeClusterCA() *authority {
 		a.trustCandidates = c.recoverIssuingCAs()
 	}
 	a.isStillNeeded = func(*x509.Certificate) bool {
-		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node. trackPropagation
-		// records in oldCAUnusedSince when its condition became true, and returns true once propagationDelay has passed since
-		// then.
+		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node.
+		// trackPropagation records in oldCAUnusedSince when its condition became true, and returns true once propagationDelay
+		// has passed since then.
 		return !c.trackPropagation(&a.oldCAUnusedSince,
 			c.nodesReceiveUpdates() && a.keepsCurrentSigner() && !slices.ContainsFunc(c.certificates, a.needsReissue))
 	}

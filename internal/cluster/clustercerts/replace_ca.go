@@ -60,8 +60,8 @@ type authority struct {
 	trustDeadline time.Time
 	// trustsOldCA is true if the nodes still trust an old CA that has stopped signing.
 	trustsOldCA bool
-	// clientSwitchDeadline is the time by which clients must have switched from the old CA to the new CA. It is zero if no CA is
-	// being replaced.
+	// clientSwitchDeadline is the time by which clients must have switched from the old CA to the new CA. It is zero if no CA
+	// is being replaced.
 	clientSwitchDeadline time.Time
 	// desiredTrust lists the CAs that the nodes should trust after this reconciliation, beginning with the CA of desiredSigner.
 	desiredTrust []*x509.Certificate

@@ -98,8 +98,8 @@ func (c *cluster) previousCAExpiryWarning(clusterCA *authority) Warning {
 	return Warning{}
 }
 
-// secretsWithUntrustedIssuer returns the names of the Secrets whose certificate is from the custom issuer and is not verified by any
-// of the trusted CAs.
+// secretsWithUntrustedIssuer returns the names of the Secrets whose certificate is from the custom issuer and is not verified
+// by any of the trusted CAs.
 func (c *cluster) secretsWithUntrustedIssuer(trusted []*x509.Certificate) []string {
 	return c.customIssuerSecrets(func(cert *certificate) bool { return !cert.mayBeVerifiedBy(trusted) })
 }

@@ -112,9 +112,9 @@ func (c *cluster) readUserKeyPair(name string) *keyPair {
 	return nil
 }
 
-// observeUserProvidedCA fills in the state of a user-provided CA. The user's key pair becomes a.providedKeyPair. It also becomes
-// a.newestKeyPair, the candidate for signing, unless it has expired or its name constraints forbid the nodes' host names.
-// a.currentSigner is normally read from the signing copy.
+// observeUserProvidedCA fills in the state of a user-provided CA. The user's key pair becomes a.providedKeyPair. It also
+// becomes a.newestKeyPair, the candidate for signing, unless it has expired or its name constraints forbid the nodes' host
+// names. a.currentSigner is normally read from the signing copy.
 func (c *cluster) observeUserProvidedCA(a *authority) {
 	if a.providedKeyPair = c.readUserKeyPair(a.name); a.providedKeyPair != nil {
 		a.userChain = a.providedKeyPair.chain()

@@ -24,8 +24,8 @@ const (
 
 	// A size change is written immediately in two cases:
 	//
-	//   - The size of a volume's replicas has changed by more than minBytesChangeToPublish, and also by more than bytesTolerance
-	//     (5%).
+	//   - The size of a volume's replicas has changed by more than minBytesChangeToPublish, and also by more than
+	//     bytesTolerance (5%).
 	//   - The usage or capacity of a volume's file system has changed by more than diskTolerance (1%) of its capacity.
 	minBytesChangeToPublish = 20_000_000
 	bytesTolerance          = 0.05
