@@ -21,7 +21,7 @@ func checkListeners(in Input, f *faultCollector) {
 		if brokerconfig.WhyClosed(l) != "" || l.Configuration == nil || len(l.Configuration.Raw) == 0 {
 			continue
 		}
-		path := f.specField(in, false, "listeners").index(i).child("configuration")
+		path := f.kafkaField(in.Kafka, "listeners").index(i).child("configuration")
 		var c brokerconfig.ListenerConfiguration
 		if err := utiljson.Unmarshal(l.Configuration.Raw, &c); err != nil {
 			path.report("has a value of the wrong type: %s", describeJSONError(err))
@@ -80,6 +80,6 @@ func checkListenerWideSettings(c brokerconfig.ListenerConfiguration, path fieldR
 		path.child("preferredNodePortAddressType").report("must be one of %q", brokerconfig.NodeAddressTypes)
 	}
 	if s := c.Certificate; s != nil && (s.SecretName == "" || s.Certificate == "" || s.Key == "") {
-		path.child("brokerCertChainAndKey").report("needs secretName, and in certificate and key the names of two entries of that Secret")
+		path.child("brokerCertChainAndKey").report("is incomplete: set the field secretName to a Secret, and the fields certificate and key to names of entries in that Secret")
 	}
 }

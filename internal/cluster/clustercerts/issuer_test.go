@@ -66,7 +66,7 @@ func TestCustomIssuerSignsOnlyTheCertificatesThatClientsSee(t *testing.T) {
 	}
 }
 
-func TestClientsGetTheConfiguredCAOfACustomIssuer(t *testing.T) {
+func TestTrustBundleContainsTheCAThatIsConfiguredForTheIssuer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 12)
 	corporate := corporateIssuer(w)
@@ -82,7 +82,7 @@ func TestClientsGetTheConfiguredCAOfACustomIssuer(t *testing.T) {
 	if trust := []byte(w.decision.ClientsTrust); !has(trust, parseAll(root)[0]) || has(trust, corporate) {
 		t.Error("clients do not get the given CA")
 	}
-	w.wantWarning("no CA that clients get verifies")
+	w.wantWarning("clients cannot verify your issuer's certificate")
 	w.issuerCA.Data["root.pem"], w.changed = w.secrets["corporate"].Data[corev1.TLSCertKey], true
 	w.pass(time.Minute)
 	w.wantWarning("")
@@ -121,7 +121,7 @@ func TestCertificateIsUnverifiedIfItsIssuerReturnsNeitherCANorChain(t *testing.T
 }
 
 // Applications that read the CAs before the issuer has signed anything would refuse the brokers.
-func TestClientTrustBundleIsNotPublishedWithoutTheCAOfACustomIssuer(t *testing.T) {
+func TestTrustBundleIsWithheldUntilTheCustomIssuerHasSignedACertificate(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 15)
 	w.kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "corporate"}

@@ -102,14 +102,14 @@ func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 // BrokersDown returns the sorted IDs of the brokers that have replicas but are fenced or not registered. Stopped brokers
 // without replicas are left out, because Kafka keeps the registration of a removed broker.
 func (c *Cluster) BrokersDown() (down []int32) {
-	isRunningOrListed := map[int32]bool{}
+	skip := map[int32]bool{} // the brokers that are running, or already in down
 	for _, b := range c.Registration.Brokers {
-		isRunningOrListed[b.ID] = !b.Fenced
+		skip[b.ID] = !b.Fenced
 	}
 	for i := range c.Partitions {
 		for _, id := range c.Partitions[i].Replicas {
-			if !isRunningOrListed[id] {
-				isRunningOrListed[id] = true
+			if !skip[id] {
+				skip[id] = true
 				down = append(down, id)
 			}
 		}
@@ -155,7 +155,7 @@ func (c *Cluster) riskFindings() findings {
 	found.addTopics(SingleReplica, "Only one replica: %s", singleReplica.topics(), nil)
 	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpareReplica.topics(), nil)
 	found.addPartitions(TooFewRacks, "In fewer racks than possible: %s", tooFewRacks)
-	found.addPartitions(DependsOnOneRack, "In all racks, but below min.insync.replicas if one of them fails: %s", dependsOnOneRack)
+	found.addPartitions(DependsOnOneRack, "Partitions that span all racks, but fall below min.insync.replicas if one rack fails: %s", dependsOnOneRack)
 	// Throttles count as leftovers only if no partition at all is being reassigned, because a running rebalance also
 	// throttles the partitions that it will move next.
 	if throttled, _ := c.ThrottledTopics.Get(); !reassigning {

@@ -37,7 +37,9 @@ const (
 	UnknownQuorum Kind = "UnknownQuorum"
 	HiddenTopics  Kind = "HiddenTopics"
 	UnknownMinISR Kind = "UnknownMinISR"
-	// UncappedMinISR means that min.insync.replicas is above the replication factor, on a Kafka 3 that may not cap it.
+	// UncappedMinISR means that min.insync.replicas is above the replication factor on Kafka 3. Some releases of Kafka 3 then
+	// use the replication factor as the minimum, and others refuse every write with acks=all. Sluice cannot observe which
+	// applies.
 	UncappedMinISR      Kind = "UncappedMinISR"
 	BrokersNotAnswering Kind = "BrokersNotAnswering"
 	// BrokersCutOff means that brokers lag behind the controllers' metadata log, but are not fenced yet.
@@ -73,10 +75,10 @@ var kindInfos = map[Kind]kindInfo{
 		"Do not restart a broker, because it cannot start without an active controller."},
 	OfflinePartitions:  {Unavailable, false, "Start the brokers that were last in sync, with the same disks."},
 	UnderMinISR:        {Unavailable, false, "Writes resume when enough replicas have caught up."},
-	UnderReplicated:    {Degraded, true, "If their brokers run and they do not catch up, read the logs of the followers."},
-	FollowersThrottled: {Degraded, true, "If they do not catch up, raise or remove the throttle."},
+	UnderReplicated:    {Degraded, true, "If the followers do not catch up although their brokers run, read the logs of these brokers."},
+	FollowersThrottled: {Degraded, true, "If the followers do not catch up, raise or remove the throttle."},
 	BrokersDown:        {Degraded, true, "Start these brokers. If they run, repair their connection to the controllers."},
-	ReassignmentsStuck: {Degraded, true, "They continue when the brokers that they wait for are back."},
+	ReassignmentsStuck: {Degraded, true, "The reassignments continue when the brokers that are down are back."},
 	ControllersBehind:  {Degraded, true, "Start these controllers. If they run, check their network, and read their logs."},
 	DisksOffline:       {Degraded, false, "Repair or replace the disk, and then restart the broker."},
 
@@ -95,7 +97,7 @@ var kindInfos = map[Kind]kindInfo{
 	UnknownMinISR:       {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics. If a topic was just created or deleted, check again."},
 	UncappedMinISR:      {Unknown, false, raiseReplicationFactor},
 	BrokersNotAnswering: {Unknown, true, "Make sure that these brokers run and that their advertised addresses can be reached, and check again."},
-	BrokersCutOff:       {Unknown, true, "Check again in ten seconds, when Kafka has fenced a broker that has lost the controllers. If this lasts, read the broker's log."},
+	BrokersCutOff:       {Unknown, true, "Check again in ten seconds. By then, Kafka fences a broker that cannot reach the controllers. If this lasts, read the broker's log."},
 	UnknownRacks:        {Unknown, false, "Set broker.rack on every broker."},
 	UnknownDiskUsage:    {Unknown, false, "Check the free space on the broker's host."},
 	UnknownThrottles:    {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics, or check again."},

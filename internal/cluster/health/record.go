@@ -57,7 +57,8 @@ const (
 	keyProblems = "problems"
 )
 
-// Findings returns the problems of the report as one list, without the notices.
+// Findings returns the findings in Broken, Risks and Unknown as one list. It leaves out Notices, which describe harmless
+// states such as a reassignment in flight.
 func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
 
 // Next returns the record after a new observation. A state or a problem that persists keeps its Since time.
@@ -100,7 +101,7 @@ func (r Record) Data(existing map[string]string) map[string]string {
 // ParseRecord reads what Data wrote. The error names a value that it cannot read.
 func ParseRecord(data map[string]string) (r Record, err error) {
 	invalid := func(key string) (Record, error) {
-		return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", key, data[key])
+		return Record{}, fmt.Errorf("data.%s has the invalid value %.80q", key, data[key])
 	}
 	if r.State = State(data[keyState]); !slices.Contains(statesWorstFirst, r.State) {
 		return invalid(keyState)
