@@ -49,29 +49,33 @@ type batch[T, A any] struct {
 	op operation
 	// name returns the name of an item, which is also the key of its answer.
 	name func(T) string
-	// countRecords returns how many metadata records Kafka writes for an item. If the function is nil, all items go into one
+	// countMetadataRecords returns how many metadata records Kafka writes for an item. If the function is nil, all items go into one
 	// request.
-	countRecords func(T) int
+	countMetadataRecords func(T) int
 	// countBytes returns the total length of an item's strings. The function is nil if the strings are too short to reach
 	// maxRequestBytes.
 	countBytes func(T) int
 	// send makes one request.
 	send func(context.Context, []T) (map[string]A, error)
-	// errorAnswer returns an answer that holds only an error.
-	errorAnswer func(error) A
-	// errorIn returns the error of an answer, or nil.
-	errorIn func(A) error
+	// answerFromError returns an answer that holds only an error.
+	answerFromError func(error) A
+	// errorFromAnswer returns the error of an answer, or nil.
+	errorFromAnswer func(A) error
 }
 
-// run sends the items in as few requests as Kafka's limits allow, and returns an answer for each item. Once a whole request has
-// failed, run sends no more, and the failed and unsent items get that error. If no item was answered, run returns the error
-// itself.
+// run sends the items in as few requests as Kafka's limits allow, and returns an answer for each item. If Kafka refuses a
+// whole request with POLICY_VIOLATION, its items may be sent again in smaller requests, so that one bad item does not fail
+// the others.
+//
+// Once a whole request has failed in another way, such as a timeout, run sends no more, and the failed and unsent items get
+// that error. If no item was answered, run returns the error itself.
 func (b batch[T, A]) run(ctx context.Context, c *Client, items []T) (map[string]A, error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
+	// After a POLICY_VIOLATION, a few sample items are sent alone. sampleRotation makes each call pick different samples.
 	r := &batchRun[T, A]{batch: b, sampleRotation: &c.sampleRotation, answers: map[string]A{}, anyAnswered: len(items) == 0}
 	for _, part := range b.split(items) {
-		r.sendOrBisect(ctx, part, nil)
+		r.sendOrBisect(ctx, part, nil) // nil: no refusal of an earlier, larger request is known
 	}
 	if !r.anyAnswered {
 		return nil, r.requestErr
@@ -88,7 +92,7 @@ func (b batch[T, A]) sendAndCheck(ctx context.Context, part []T) (map[string]A, 
 	}
 	itemAnswers := b.oneAnswerPerItem(part, answers)
 	for _, item := range part {
-		if err = b.errorIn(itemAnswers[b.name(item)]); !errors.Is(err, ErrNotController) {
+		if err = b.errorFromAnswer(itemAnswers[b.name(item)]); !errors.Is(err, ErrNotController) {
 			return itemAnswers, nil
 		}
 	}
@@ -108,7 +112,7 @@ func (b batch[T, A]) oneAnswerPerItem(part []T, answers map[string]A) map[string
 	for _, item := range part {
 		name := b.name(item)
 		if itemAnswers[name] = answers[name]; isUnanswered(item) {
-			itemAnswers[name] = b.errorAnswer(fmt.Errorf("%s %s: %w", b.op.verb, b.op.describeItem(name), ErrNotAnswered))
+			itemAnswers[name] = b.answerFromError(fmt.Errorf("%s %s: %w", b.op.verb, b.op.describeItem(name), ErrNotAnswered))
 		}
 	}
 	return itemAnswers
@@ -117,7 +121,7 @@ func (b batch[T, A]) oneAnswerPerItem(part []T, answers map[string]A) map[string
 // split divides the items, in order, into parts that stay within maxRequestRecords and maxRequestBytes. An item that exceeds
 // a limit by itself becomes a part of its own, which Kafka will refuse.
 func (b batch[T, A]) split(items []T) [][]T {
-	if b.countRecords == nil {
+	if b.countMetadataRecords == nil {
 		if len(items) == 0 {
 			return nil
 		}
@@ -126,7 +130,7 @@ func (b batch[T, A]) split(items []T) [][]T {
 	var parts [][]T
 	start, records, bytes := 0, 0, 0
 	for i, item := range items {
-		itemRecords, itemBytes := b.countRecords(item), 0
+		itemRecords, itemBytes := b.countMetadataRecords(item), 0
 		if b.countBytes != nil {
 			itemBytes = b.countBytes(item)
 		}
@@ -186,12 +190,12 @@ func (b partitionBatch[T]) run(ctx context.Context, c *Client, items []T) (map[o
 	items = slices.SortedFunc(slices.Values(items), func(a, z T) int { return observed.Compare(b.partitionOf(a), b.partitionOf(z)) })
 	items = slices.CompactFunc(items, func(a, z T) bool { return b.partitionOf(a) == b.partitionOf(z) })
 	answers, err := batch[T, error]{
-		op:           b.op,
-		name:         name,
-		countRecords: func(T) int { return 1 },
-		send:         b.send,
-		errorAnswer:  identity[error],
-		errorIn:      identity[error],
+		op:                   b.op,
+		name:                 name,
+		countMetadataRecords: func(T) int { return 1 },
+		send:                 b.send,
+		answerFromError:      identity[error],
+		errorFromAnswer:      identity[error],
 	}.run(ctx, c, items)
 	if err != nil {
 		return nil, err

@@ -12,8 +12,9 @@ import (
 // This file sends the requests of a batch, which is one call about many items such as topics. If Kafka refuses a whole
 // request with POLICY_VIOLATION, the code here retries with smaller requests, so that one bad item does not fail the others.
 
-// extraSamples is the number of sample items, besides the smallest item, that are sent in requests of their own after Kafka
-// has refused a whole request. If Kafka refuses each sample too, the refusal is taken to apply to every item.
+// extraSamples is the number of sample items, besides the item with the fewest metadata records, that are sent in requests of
+// their own after Kafka has refused a whole request. If Kafka refuses each sample too, the refusal is taken to apply to every
+// item.
 const extraSamples = 3
 
 // batchRun holds the state of one call to batch.run.
@@ -33,10 +34,10 @@ type batchRun[T, A any] struct {
 // sendOrBisect sends part, a slice of the batch's items, as one request, and records an answer for each item.
 //
 // Usually one request is enough. But if every item gets the same POLICY_VIOLATION, there are two possible causes, because
-// Kafka repeats a request-level error for each item. Sending a few sample items individually tells the causes apart:   - A
-// Kafka policy refuses every item with the same message. The samples are then refused too, and the answers stand.   - The
-// request was refused, because it has one bad item or is too large for a hosted service. A sample then gets a     different
-// answer, and the remaining items are sent again in two halves.
+// Kafka repeats a request-level error for each item. Sending a few sample items individually tells the causes apart:
+//   - A Kafka policy refuses every item with the same message. The samples are then refused too, and the answers stand.
+//   - The request was refused, because it has one bad item or is too large for a hosted service. A sample then gets a
+//     different answer, and the remaining items are sent again in two halves.
 //
 // requestRefusal is nil in the first call. In a recursive call, it is the error that is already known to apply to the request
 // rather than to its items. If that error comes again, no samples are needed.
@@ -81,8 +82,8 @@ func (r *batchRun[T, A]) trySamples(ctx context.Context, part []T, refusal *Erro
 	}), itemsAreRefused
 }
 
-// pickSamples returns the indexes of the items to send individually. The smallest item comes first, because if it is too
-// large, all items are.
+// pickSamples returns the indexes of the items to send individually. The item that takes the fewest metadata records comes
+// first: if even that item exceeds the cluster's limit for one request, all items do.
 //
 // The other indexes are evenly spaced, and shift by one with each call. For ten items of equal size, one call returns 0, 1,
 // 4, 7 and the next returns 0, 2, 5, 8. Thus a valid item is eventually sent alone, and is not refused forever because the
@@ -90,7 +91,7 @@ func (r *batchRun[T, A]) trySamples(ctx context.Context, part []T, refusal *Erro
 func (r *batchRun[T, A]) pickSamples(part []T) []int {
 	smallest := 0
 	for i, item := range part {
-		if r.countRecords != nil && r.countRecords(item) < r.countRecords(part[smallest]) {
+		if r.countMetadataRecords != nil && r.countMetadataRecords(item) < r.countMetadataRecords(part[smallest]) {
 			smallest = i
 		}
 	}
@@ -111,7 +112,7 @@ func (r *batchRun[T, A]) sendUnlessFailed(ctx context.Context, part []T) (answer
 	}
 	if r.requestErr != nil {
 		for _, item := range part {
-			r.answers[r.name(item)] = r.errorAnswer(fmt.Errorf("%s %s: %w", r.op.verb, r.op.describeItem(r.name(item)), r.requestErr))
+			r.answers[r.name(item)] = r.answerFromError(fmt.Errorf("%s %s: %w", r.op.verb, r.op.describeItem(r.name(item)), r.requestErr))
 		}
 	}
 	return answers
@@ -131,7 +132,7 @@ func (r *batchRun[T, A]) addAnswers(answers map[string]A) {
 func (r *batchRun[T, A]) commonPolicyViolation(part []T, answers map[string]A) *Error {
 	var first *Error
 	for _, item := range part {
-		e, ok := errors.AsType[*Error](r.errorIn(answers[r.name(item)]))
+		e, ok := errors.AsType[*Error](r.errorFromAnswer(answers[r.name(item)]))
 		if !ok || !errors.Is(e, ErrPolicyViolation) || first != nil && !first.equal(e) {
 			return nil
 		}

@@ -38,7 +38,7 @@ func TestBatchOfTopicChangesIsSplitAtTheRequestSizeLimit(t *testing.T) {
 		"too long alone, goes alone": {bytes: []int{1, maxRequestBytes + 1, 1}, want: []int{1, 1, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := batch[sized, error]{countRecords: func(s sized) int { return s.records }, countBytes: func(s sized) int { return s.bytes }}
+			b := batch[sized, error]{countMetadataRecords: func(s sized) int { return s.records }, countBytes: func(s sized) int { return s.bytes }}
 			items := sizes(make([]int, len(test.bytes))...)
 			for i := range items {
 				items[i].bytes = test.bytes[i]
@@ -54,7 +54,7 @@ func TestBatchOfTopicChangesIsSplitAtTheRequestSizeLimit(t *testing.T) {
 	}
 }
 
-func TestTopicChangesAreSplitIntoRequestsAtKafkasMetadataRecordLimit(t *testing.T) {
+func TestBatchIsSplitWhenItNeedsTooManyMetadataRecords(t *testing.T) {
 	tests := map[string]struct {
 		records []int
 		want    string
@@ -69,7 +69,7 @@ func TestTopicChangesAreSplitIntoRequestsAtKafkasMetadataRecordLimit(t *testing.
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			b := batch[sized, error]{countRecords: func(s sized) int { return s.records }}
+			b := batch[sized, error]{countMetadataRecords: func(s sized) int { return s.records }}
 			var parts []string
 			for _, part := range b.split(sizes(test.records...)) {
 				var names []string
@@ -93,9 +93,9 @@ type recorder struct {
 
 func (r *recorder) batch() batch[sized, error] {
 	return batch[sized, error]{
-		op:           operation{verb: "try"},
-		name:         func(s sized) string { return s.name },
-		countRecords: func(s sized) int { return s.records },
+		op:                   operation{verb: "try"},
+		name:                 func(s sized) string { return s.name },
+		countMetadataRecords: func(s sized) int { return s.records },
 		send: func(_ context.Context, items []sized) (map[string]error, error) {
 			var names []string
 			for _, item := range items {
@@ -104,8 +104,8 @@ func (r *recorder) batch() batch[sized, error] {
 			r.requests = append(r.requests, strings.Join(names, " "))
 			return r.answer(names)
 		},
-		errorAnswer: identity[error],
-		errorIn:     identity[error],
+		answerFromError: identity[error],
+		errorFromAnswer: identity[error],
 	}
 }
 
@@ -316,13 +316,13 @@ func TestValidTopicEventuallySucceedsWhenBatchedWithTopicsThatKafkaRefuses(t *te
 	}
 }
 
-func TestEachTopicConfigCountsAsOneMetadataRecordButMinISRAsTwo(t *testing.T) {
+func TestChangingMinISRTakesTwoMetadataRecordsInsteadOfOne(t *testing.T) {
 	for want, ops := range map[int][]ConfigOp{
 		1: nil,
 		2: {{Name: "retention.ms"}, {Name: "cleanup.policy"}},
 		3: {{Name: "retention.ms"}, {Name: "min.insync.replicas", Delete: true}},
 	} {
-		if got := (TopicConfigChange{Ops: ops}).countRecords(); got != want {
+		if got := (TopicConfigChange{Ops: ops}).countMetadataRecords(); got != want {
 			t.Errorf("%d records for %v, want %d", got, ops, want)
 		}
 	}

@@ -13,12 +13,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
+// This file reads and changes broker configs, which some names call "options". There are three ways to read them:
+//   - BrokerConfig returns all configs of one given broker, with the source of each value.
+//   - BrokerOptions returns the values of a few named configs, from one reachable broker.
+//   - OptionsOfBrokers returns the values of a few named configs, from every unfenced broker.
+
 // BrokerConfig asks a broker for its configs and their synonyms, with one DescribeConfigs request. Only the broker itself can
 // answer. If the broker is down, the call returns ErrUnreachable within half of Config.Timeout, and usually at once if the
 // broker is fenced.
 func (c *Client) BrokerConfig(ctx context.Context, broker int32) (config observed.Config, err error) {
-	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		config, err = readBrokerConfig(ctx, to, strconv.Itoa(int(broker)))
+	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		config, err = readBrokerConfig(ctx, requestor, strconv.Itoa(int(broker)))
 		return err
 	})
 	if err != nil {
@@ -32,7 +37,7 @@ func (c *Client) BrokerConfig(ctx context.Context, broker int32) (config observe
 func (c *Client) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	config, err := readBrokerConfig(ctx, c.toAny(), "")
+	config, err := readBrokerConfig(ctx, c.anyBrokerSender(), "")
 	if err != nil {
 		return nil, fmt.Errorf("read the dynamic configuration of all brokers: %w", err)
 	}
@@ -40,25 +45,28 @@ func (c *Client) DefaultConfig(ctx context.Context) (observed.Config, error) {
 }
 
 // readBrokerConfig reads the configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
-func readBrokerConfig(ctx context.Context, to sender, name string) (observed.Config, error) {
+func readBrokerConfig(ctx context.Context, requestor sender, name string) (observed.Config, error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
-	configs, err := describeBrokerResource(ctx, to, resource, true)
+	configs, err := describeBrokerResource(ctx, requestor, resource, withSynonyms)
 	if err != nil {
 		return nil, err
 	}
 	return toBrokerConfig(configs), nil
 }
 
+// These are the values of the includeSynonyms parameter of describeBrokerResource.
+const withSynonyms, withoutSynonyms = true, false
+
 // describeBrokerResource sends one DescribeConfigs request for a broker resource, and returns the configs in kmsg's form.
 func describeBrokerResource(
-	ctx context.Context, to sender, resource kmsg.DescribeConfigsRequestResource, includeSynonyms bool,
+	ctx context.Context, requestor sender, resource kmsg.DescribeConfigsRequestResource, includeSynonyms bool,
 ) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	op := operation{verb: "describe the configuration of", requiredACL: "DESCRIBE_CONFIGS on the cluster"}
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms = includeSynonyms
 	req.Resources = append(req.Resources, resource)
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -107,8 +115,8 @@ func (c *Client) AlterBrokerConfig(ctx context.Context, broker int32, ops []Conf
 	if len(ops) == 0 {
 		return nil
 	}
-	err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		return alterBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), ops)
+	err := c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		return alterBrokerConfigs(ctx, requestor, strconv.Itoa(int(broker)), ops)
 	})
 	if err != nil {
 		return fmt.Errorf("change %d options of broker %d: %w", len(ops), broker, err)
@@ -124,14 +132,14 @@ func (c *Client) AlterDefaultConfig(ctx context.Context, ops []ConfigOp) error {
 	}
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	if err := alterBrokerConfigs(ctx, c.toAny(), "", ops); err != nil {
+	if err := alterBrokerConfigs(ctx, c.anyBrokerSender(), "", ops); err != nil {
 		return fmt.Errorf("change %d options of all brokers: %w", len(ops), err)
 	}
 	return nil
 }
 
 // alterBrokerConfigs changes configs of the broker whose ID is name. An empty name stands for the cluster-wide defaults.
-func alterBrokerConfigs(ctx context.Context, to kmsg.Requestor, name string, ops []ConfigOp) error {
+func alterBrokerConfigs(ctx context.Context, requestor kmsg.Requestor, name string, ops []ConfigOp) error {
 	op := operation{verb: "alter the configuration of", requiredACL: "ALTER_CONFIGS on the cluster"}
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
@@ -140,7 +148,7 @@ func alterBrokerConfigs(ctx context.Context, to kmsg.Requestor, name string, ops
 	}
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.Resources = append(req.Resources, resource)
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return err
 	}
@@ -186,9 +194,9 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 	}
 	for _, broker := range brokers {
 		var values map[string]string
-		err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-			to.skipMetrics = true
-			values, err = readNamedBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), names)
+		err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+			requestor.skipMetrics = true
+			values, err = readNamedBrokerConfigs(ctx, requestor, strconv.Itoa(int(broker)), names)
 			return err
 		})
 		if err == nil {
@@ -212,9 +220,9 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 	}
 	return observed.AskEach(brokers, func(broker int32) observed.Value[map[string]string] {
 		var values map[string]string
-		err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) (err error) {
-			to.skipMetrics = true
-			values, err = readNamedBrokerConfigs(ctx, to, strconv.Itoa(int(broker)), names)
+		err := c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) (err error) {
+			requestor.skipMetrics = true
+			values, err = readNamedBrokerConfigs(ctx, requestor, strconv.Itoa(int(broker)), names)
 			return err
 		})
 		if err != nil {
@@ -228,9 +236,9 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 // (kafka.server.KRaftMetadataCache). The request needs no ACL.
 func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	// The request goes through franz-go's client, so that the response also updates franz-go's list of brokers.
-	to := c.toCluster()
-	to.skipMetrics = true
-	resp, err := newBrokerListRequest().RequestWith(ctx, to)
+	requestor := c.autoRoutingSender()
+	requestor.skipMetrics = true
+	resp, err := newBrokerListRequest().RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -242,10 +250,10 @@ func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	return ids, nil
 }
 
-func readNamedBrokerConfigs(ctx context.Context, to sender, broker string, names []string) (map[string]string, error) {
+func readNamedBrokerConfigs(ctx context.Context, requestor sender, broker string, names []string) (map[string]string, error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, broker, names
-	configs, err := describeBrokerResource(ctx, to, resource, false)
+	configs, err := describeBrokerResource(ctx, requestor, resource, withoutSynonyms)
 	if err != nil {
 		return nil, err
 	}

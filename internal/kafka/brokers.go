@@ -30,10 +30,10 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 	op := operation{verb: "describe", requiredACL: "DESCRIBE on the cluster"}
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	resp, err := readFromAnyBroker(ctx, c, func(ctx context.Context, to sender) (*kmsg.DescribeClusterResponse, error) {
+	resp, err := readFromAnyBroker(ctx, c, func(ctx context.Context, requestor sender) (*kmsg.DescribeClusterResponse, error) {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.IncludeFencedBrokers = true
-		return req.RequestWith(ctx, to)
+		return req.RequestWith(ctx, requestor)
 	})
 	if err == nil && resp.ErrorCode == kerr.MismatchedEndpointType.Code {
 		return observed.Registration{}, c.controllerPortError()
@@ -50,7 +50,12 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 		return observed.Registration{}, err
 	}
 	checkAddress := c.newAddressCheck(ctx)
-	r := observed.Registration{ClusterID: resp.ClusterID, Brokers: make([]observed.Broker, len(resp.Brokers)), OnlyRunning: resp.Version < firstVersionWithFencedBrokers}
+	r := observed.Registration{
+		ClusterID: resp.ClusterID,
+		Brokers:   make([]observed.Broker, len(resp.Brokers)),
+		// Older versions of the response list only the running brokers, and omit the fenced brokers.
+		OnlyRunning: resp.Version < firstVersionWithFencedBrokers,
+	}
 	for i := range resp.Brokers {
 		b := &resp.Brokers[i]
 		if err := checkAddress(b.NodeID, b.Host, b.Port); err != nil {
@@ -92,7 +97,7 @@ func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 	defer cancel()
 	req := kmsg.NewPtrUnregisterBrokerRequest()
 	req.BrokerID = broker
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := req.RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return fmt.Errorf("unregister broker %d: %w", broker, err)
 	}
@@ -113,9 +118,9 @@ func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 func (c *Client) ClusterID(ctx context.Context) (string, error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	to := c.toAny()
-	to.skipMetrics = true
-	resp, err := newBrokerListRequest().RequestWith(ctx, to)
+	requestor := c.anyBrokerSender()
+	requestor.skipMetrics = true
+	resp, err := newBrokerListRequest().RequestWith(ctx, requestor)
 	if err != nil {
 		return "", fmt.Errorf("read the cluster's ID: %w", err)
 	}

@@ -367,7 +367,7 @@ func TestClientFindsTheOnlyRunningBrokerAmongManyStoppedBrokers(t *testing.T) {
 }
 
 // A broker that has just died is listed until its session ends.
-func TestTopicsAreChangedWhileADeadBrokerIsListedAsTheController(t *testing.T) {
+func TestClientCanChangeTopicsWhenTheAdvertisedControllerIsDead(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	host, port := hostPort(t, deadAddress(t))

@@ -34,13 +34,15 @@ func (e *RefusedOptionsError) Error() string {
 func (e *RefusedOptionsError) Unwrap() []error { return slices.Collect(maps.Values(e.Options)) }
 
 // ClearBrokerConfig deletes dynamic configs of a broker that is stopped but still registered. It sends one
-// IncrementalAlterConfigs request directly to the active controller, because a broker accepts this request only for its own
-// configs. Deleting a config that is not set is harmless.
+// IncrementalAlterConfigs request directly to the active controller, because no broker can take it: the broker in question is
+// stopped, and the other brokers accept the request only for their own configs. Deleting a config that is not set is
+// harmless.
 //
 // If Kafka refuses one config, the whole request fails. The configs are then deleted one by one, and the error is a
-// *RefusedOptionsError. Two refusals are ignored, because in these cases the config cannot be set anyway:   -
-// min.insync.replicas while eligible leader replicas are enabled (KIP-966). Enabling them removes the config from the
-// brokers.   - cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
+// *RefusedOptionsError. Two refusals are ignored, because in these cases the config cannot be set anyway:
+//   - min.insync.replicas while eligible leader replicas are enabled (KIP-966). Enabling them removes the config from the
+//     brokers.
+//   - cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
 //
 // ErrBrokerNotRegistered means that nothing can be cleared until the ID is registered again. ErrNotController means that none
 // of the controllers was active, and ErrUnreachable that none answered.
@@ -69,12 +71,12 @@ func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, configName
 }
 
 // deleteBrokerConfigs deletes the named configs of a broker, and returns Kafka's error for each config that it refused.
-func deleteBrokerConfigs(ctx context.Context, to kmsg.Requestor, broker string, configNames []string) (map[string]error, error) {
+func deleteBrokerConfigs(ctx context.Context, requestor kmsg.Requestor, broker string, configNames []string) (map[string]error, error) {
 	ops := make([]ConfigOp, len(configNames))
 	for i, name := range configNames {
 		ops[i] = ConfigOp{Name: name, Delete: true}
 	}
-	err := alterBrokerConfigs(ctx, to, broker, ops)
+	err := alterBrokerConfigs(ctx, requestor, broker, ops)
 	if err == nil || !isConfigRefusal(err) {
 		return nil, err
 	}
@@ -83,7 +85,7 @@ func deleteBrokerConfigs(ctx context.Context, to kmsg.Requestor, broker string, 
 	}
 	refused := make(map[string]error)
 	for i := range ops {
-		err := alterBrokerConfigs(ctx, to, broker, ops[i:i+1])
+		err := alterBrokerConfigs(ctx, requestor, broker, ops[i:i+1])
 		switch {
 		case err == nil:
 		case isConfigRefusal(err):

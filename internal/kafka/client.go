@@ -28,17 +28,18 @@ type Config struct {
 	// Controllers are host:port pairs of the controllers' own listeners; they are needed only to change the configs of a
 	// stopped broker (ClearBrokerConfig and SetThrottleRates).
 	Controllers []string
-	// Hosts, if set, restricts the client to the hosts that belong to the cluster, whatever addresses the brokers advertise.
-	// Hosts then resolves the names instead of DNS. Hosts may also supply TLS settings, which replace the TLS settings in
-	// Security and can change while the client is in use.
+	// Hosts is an optional resolver that replaces DNS. It resolves only the host names that belong to the cluster, so the
+	// client connects to no other host, whatever addresses the brokers advertise. With an address, the resolver may also
+	// return TLS settings, which replace the TLS settings in Security and can change while the client is in use.
 	Hosts transport.Hosts
 	// Security of the connections.
 	Security security.Config
 	// ClientID names the client to Kafka, in its logs and quotas; "sluice" if
 	// empty.
 	ClientID string
-	// AllowKafka3 accepts clusters that do not list stopped brokers, or that use ZooKeeper. A caller that sets it must check
-	// observed.Registration.OnlyRunning, because a stopped broker is then missing from the list of brokers.
+	// AllowKafka3 accepts clusters that run Kafka 3, with KRaft or ZooKeeper. Unlike Kafka 4, Kafka 3 omits stopped brokers
+	// from its list of brokers. A caller that sets AllowKafka3 must therefore check observed.Registration.OnlyRunning, which
+	// is true for such a list.
 	AllowKafka3 bool
 	// Timeout bounds each call; 30 s if zero.
 	Timeout time.Duration
@@ -70,8 +71,8 @@ type Client struct {
 	observe      func(api string, d time.Duration, err error)
 	// brokerRotation counts the requests that any broker can answer, so that each request starts with a different broker.
 	brokerRotation atomic.Uint64
-	// sampleRotation varies which items of a batch are retried individually after Kafka has refused the whole batch; see
-	// batchRun.pickSamples.
+	// sampleRotation is a counter that varies which items of a batch are retried individually after Kafka has refused the
+	// whole batch; see batchRun.pickSamples.
 	sampleRotation atomic.Uint64
 	// discoveryDone is non-nil while a request for the list of brokers is in flight, and is closed when that request ends.
 	discoveryDone chan struct{}
@@ -105,8 +106,9 @@ func New(cfg Config) (*Client, error) {
 		// This package does its own retries, so that it can count and limit the requests.
 		kgo.RequestRetries(0),
 		kgo.RetryTimeout(c.timeout),
-		// franz-go waits for the request's own timeout (requestTimeoutMillis) plus this overhead. The sum is less than the
-		// call's timeout, which distinguishes a frozen broker from a slow controller, and leaves time to try another broker.
+		// franz-go waits for the request's own timeout (requestTimeoutMillis) plus this overhead. By default that is 15 s +
+		// 10 s. A slow controller answers REQUEST_TIMED_OUT after the 15 s, so a broker that is still silent after 25 s is
+		// frozen. The rest of the call's 30 s is left for trying another broker.
 		kgo.RequestTimeoutOverhead(c.timeout / 3),
 		// Client telemetry (KIP-714) would send additional requests.
 		kgo.DisableClientMetrics(),

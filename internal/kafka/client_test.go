@@ -341,7 +341,7 @@ func TestTopicMissingFromAResponseIsNotTreatedAsNonexistent(t *testing.T) {
 	}
 }
 
-func TestNewRefusesMissingOrInvalidBootstrapServers(t *testing.T) {
+func TestCreatingAClientFailsWithoutValidBootstrapServers(t *testing.T) {
 	for name, servers := range map[string][]string{
 		"no servers":        nil,
 		"a port that isn't": {"localhost:kafka"},

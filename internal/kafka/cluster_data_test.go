@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestPartitionsMergesMetadataWithOngoingReassignments(t *testing.T) {
+func TestClientIncludesOngoingReassignmentsWhenReadingAllPartitions(t *testing.T) {
 	type reassignment struct {
 		topic                      string
 		partition                  int32

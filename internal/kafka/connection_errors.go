@@ -59,8 +59,8 @@ func (c *Client) classifyError(ctx context.Context, err, previousErr error) erro
 	return c.classifyConnectionError(err)
 }
 
-// classifyConnectionError wraps a network error in ErrUnreachable. Errors that are already classified, and errors that have
-// nothing to do with the connection, are returned as they are.
+// classifyConnectionError wraps a network error in ErrUnreachable. Errors that already wrap ErrUnreachable, ErrAuthentication
+// or ErrTLS are returned as they are, and so are errors that have nothing to do with the connection.
 func (c *Client) classifyConnectionError(err error) error {
 	firstReadErr, closedAtFirstRead := errors.AsType[*kgo.ErrFirstReadEOF](err)
 	if closedAtFirstRead && NotConnected(firstReadErr.Unwrap()) {

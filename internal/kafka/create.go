@@ -67,7 +67,7 @@ func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[strin
 		// Kafka writes one metadata record for the topic, one for each partition and one for each config. A topic with the
 		// broker's default number of partitions is counted as having one. If the default is higher, Kafka may refuse the
 		// request as too large, and batch.run then sends the topics in smaller requests.
-		countRecords: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
+		countMetadataRecords: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
 		countBytes: func(t NewTopic) int {
 			sum := len(t.Name)
 			for name, value := range t.Config {
@@ -78,8 +78,8 @@ func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[strin
 		send: func(ctx context.Context, topics []NewTopic) (map[string]CreatedTopic, error) {
 			return c.createTopics(ctx, op, topics)
 		},
-		errorAnswer: func(err error) CreatedTopic { return CreatedTopic{Err: err} },
-		errorIn:     func(t CreatedTopic) error { return t.Err },
+		answerFromError: func(err error) CreatedTopic { return CreatedTopic{Err: err} },
+		errorFromAnswer: func(t CreatedTopic) error { return t.Err },
 	}.run(ctx, c, topics)
 }
 
@@ -100,7 +100,7 @@ func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTop
 		}
 		req.Topics[i] = t
 	}
-	resp, err := req.RequestWith(ctx, c.toController())
+	resp, err := req.RequestWith(ctx, c.controllerSender())
 	if err != nil {
 		return nil, err
 	}
@@ -162,12 +162,12 @@ func (c *Client) createPartitionsInBatches(
 		// upper bound. The request must stay within the limit, because Kafka does not cleanly refuse a larger request: it
 		// answers UNKNOWN_SERVER_ERROR for the topic at which it reached its limit, and keeps the partitions that it has
 		// added by then (observed on 4.3.1).
-		countRecords: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
+		countMetadataRecords: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
 		send: func(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
 			return c.createPartitions(ctx, op, growth, validateOnly)
 		},
-		errorAnswer: identity[error],
-		errorIn:     identity[error],
+		answerFromError: identity[error],
+		errorFromAnswer: identity[error],
 	}.run(ctx, c, growth)
 }
 
@@ -182,7 +182,7 @@ func (c *Client) createPartitions(ctx context.Context, op operation, growth []Pa
 		t.Count = g.Total
 		req.Topics[i] = t
 	}
-	resp, err := req.RequestWith(ctx, c.toController())
+	resp, err := req.RequestWith(ctx, c.controllerSender())
 	if err != nil {
 		return nil, err
 	}

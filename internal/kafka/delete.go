@@ -25,14 +25,14 @@ func (c *Client) DeleteTopics(ctx context.Context, topics []TopicDeletion) (map[
 	op := operation{verb: "delete", requiredACL: "DELETE on the topic"}
 	name := func(t TopicDeletion) string { return t.Name }
 	return batch[TopicDeletion, error]{
-		op:           op,
-		name:         name,
-		countRecords: func(TopicDeletion) int { return 1 },
+		op:                   op,
+		name:                 name,
+		countMetadataRecords: func(TopicDeletion) int { return 1 },
 		send: func(ctx context.Context, topics []TopicDeletion) (map[string]error, error) {
 			return c.deleteTopics(ctx, op, topics)
 		},
-		errorAnswer: identity[error],
-		errorIn:     identity[error],
+		answerFromError: identity[error],
+		errorFromAnswer: identity[error],
 	}.run(ctx, c, distinct(topics, name))
 }
 
@@ -53,7 +53,7 @@ func (c *Client) deleteTopics(ctx context.Context, op operation, topics []TopicD
 		}
 		req.Topics[i].TopicID, namesByID[id] = id, t.Name
 	}
-	resp, err := req.RequestWith(ctx, c.toController())
+	resp, err := req.RequestWith(ctx, c.controllerSender())
 	if err != nil {
 		return nil, err
 	}

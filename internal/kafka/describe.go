@@ -37,13 +37,13 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) (map[string
 		send: func(ctx context.Context, names []string) (map[string]TopicDescription, error) {
 			return c.describeTopics(ctx, op, names)
 		},
-		errorAnswer: func(err error) TopicDescription { return TopicDescription{Err: err} },
-		errorIn:     func(d TopicDescription) error { return d.Err },
+		answerFromError: func(err error) TopicDescription { return TopicDescription{Err: err} },
+		errorFromAnswer: func(d TopicDescription) error { return d.Err },
 	}.run(ctx, c, distinct(names, identity[string]))
 }
 
 func (c *Client) describeTopics(ctx context.Context, op operation, names []string) (map[string]TopicDescription, error) {
-	resp, err := c.toAny().Request(ctx, topicsRequest{newMetadataRequest(names), op})
+	resp, err := c.anyBrokerSender().Request(ctx, topicsRequest{newMetadataRequest(names), op})
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func newMetadataRequest(names []string) *kmsg.MetadataRequest {
 func (c *Client) forEachTopicMetadata(
 	ctx context.Context, op operation, names []string, visit func(name string, topic *kmsg.MetadataResponseTopic, err error),
 ) error {
-	resp, err := newMetadataRequest(names).RequestWith(ctx, c.toAny())
+	resp, err := newMetadataRequest(names).RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return err
 	}

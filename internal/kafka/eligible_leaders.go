@@ -27,7 +27,7 @@ func (c *Client) EligibleLeaders(ctx context.Context, topics []string) (map[obse
 		req.Topics = append(req.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: name})
 	}
 	for page := 0; page < maxPages && len(req.Topics) > 0; page++ {
-		resp, err := req.RequestWith(ctx, c.toAny())
+		resp, err := req.RequestWith(ctx, c.anyBrokerSender())
 		if err != nil {
 			return nil, fmt.Errorf("read the eligible leaders of %d topics: %w", len(topics), err)
 		}

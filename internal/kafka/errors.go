@@ -57,7 +57,8 @@ var (
 	ErrPolicyViolation = observed.ErrPolicyViolation
 	// ErrThrottled is THROTTLING_QUOTA_EXCEEDED (KIP-599); see Wait for how long.
 	ErrThrottled = errors.New("throttled by a quota")
-	// ErrNotController is NOT_CONTROLLER: the active controller is moving.
+	// ErrNotController is NOT_CONTROLLER: the request reached a node that is not the active controller, usually during a
+	// controller failover.
 	ErrNotController = errors.New("the active controller is moving")
 
 	// ErrThrottledReplicasFull means that a topic's list of throttled replicas has no room

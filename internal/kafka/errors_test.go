@@ -86,7 +86,7 @@ func TestKafkaErrorCodeZeroGivesNoError(t *testing.T) {
 	}
 }
 
-func TestErrorUsesTheBrokersMessageWhenThereIsOne(t *testing.T) {
+func TestErrorIncludesTheExplanationThatTheBrokerSent(t *testing.T) {
 	message := "Invalid value soon for configuration retention.ms"
 	err := operation{verb: "alter"}.itemError("orders", status{code: kerr.InvalidConfig.Code, message: new(message + ".")})
 	if !strings.HasSuffix(err.Error(), "INVALID_CONFIG (40): "+message) {
@@ -94,7 +94,7 @@ func TestErrorUsesTheBrokersMessageWhenThereIsOne(t *testing.T) {
 	}
 }
 
-func TestWaitReturnsTheThrottleTimeOnlyForQuotaErrors(t *testing.T) {
+func TestOnlyQuotaErrorsCarryAThrottleTime(t *testing.T) {
 	throttled := operation{}.itemError("t", status{code: kerr.ThrottlingQuotaExceeded.Code, throttleMillis: 1500})
 	if got := Wait(fmt.Errorf("somewhere: %w", throttled)); got != 1500*time.Millisecond {
 		t.Errorf("throttled: %s", got)

@@ -28,10 +28,10 @@ func newAPIVersionsRequest() *kmsg.ApiVersionsRequest {
 // response when it connected, but that response may be outdated. A cluster with ZooKeeper has no finalized features, which is
 // an error without Config.AllowKafka3.
 func (c *Client) Features(ctx context.Context) (observed.Features, error) {
-	op := operation{verb: "read", requiredACL: "nothing that Kafka could refuse"}
+	op := operation{verb: "read", requiredACL: "nothing that Kafka could refuse"} // ApiVersions requires no ACL
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
-	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.toAny())
+	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return observed.Features{}, fmt.Errorf("read the features: %w", err)
 	}
@@ -82,7 +82,7 @@ func (c *Client) UpdateMetadataVersion(ctx context.Context, version string) erro
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.TimeoutMillis = c.requestTimeoutMillis()
 	req.FeatureUpdates = append(req.FeatureUpdates, update)
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := req.RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return fmt.Errorf("raise %s: %w", subject, err)
 	}

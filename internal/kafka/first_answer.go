@@ -19,19 +19,22 @@ const (
 // waiting. If the context pins the read to one broker (observed.WithSource), only that broker is asked.
 func readFromAnyBroker[T any](ctx context.Context, c *Client, ask func(context.Context, sender) (T, error)) (T, error) {
 	if _, pinned := observed.Source(ctx); pinned {
-		return ask(ctx, c.toAny())
+		return ask(ctx, c.anyBrokerSender())
 	}
 	startIndex := c.brokerRotation.Add(1)
 	return observed.FirstAnswer(ctx, hedgeDelay, maxHedgedAttempts, func(ctx context.Context, attempt int) (T, error) {
 		rotation := &anyBroker{c: c, startIndex: startIndex + uint64(attempt)}
 		// Attempts 0, 2, 4... start at a broker that the cluster advertises, and attempts 1, 3, 5... at a bootstrap server,
-		// because either group may be unreachable. anyBroker tries the advertised brokers first, so setting attemptIndex to
-		// their number skips to the bootstrap servers.
+		// because either group may be unreachable.
+		//
+		// anyBroker steps through the advertised brokers, and then through the bootstrap servers. With three advertised
+		// brokers, nextStep 0 is an advertised broker, and nextStep 3 is a bootstrap server. startIndex varies which member
+		// of the group is asked.
 		if advertisedBrokers := uint64(len(c.kgo.DiscoveredBrokers())); advertisedBrokers > 0 {
-			rotation.startIndex, rotation.attemptIndex = startIndex+uint64(attempt/2), advertisedBrokers*uint64(attempt%2)
+			rotation.startIndex, rotation.nextStep = startIndex+uint64(attempt/2), advertisedBrokers*uint64(attempt%2)
 		}
-		to := c.newRotatingSender(rotation)
-		to.skipMetrics = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
-		return ask(ctx, to)
+		requestor := c.newRotatingSender(rotation)
+		requestor.skipMetrics = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
+		return ask(ctx, requestor)
 	})
 }

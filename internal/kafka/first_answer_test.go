@@ -42,7 +42,7 @@ func TestQuorumIsReadThroughAnotherBrokerWhenTheFirstBrokerHangs(t *testing.T) {
 	}
 }
 
-func TestReadsGoToTheBrokerPinnedInTheContext(t *testing.T) {
+func TestClientReadsFromTheBrokerThatTheCallerChose(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	answered(embedded, func(_ *kmsg.DescribeClusterRequest, a *kmsg.DescribeClusterResponse) {
 		a.Brokers = []kmsg.DescribeClusterResponseBroker{{NodeID: embedded.Fake.CurrentNode()}}

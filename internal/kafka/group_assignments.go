@@ -20,10 +20,10 @@ import (
 const firstSubscriptionWithRack = 3
 
 // readClassicAssignments reads the members of groups that use the classic rebalance protocol, and their assigned partitions.
-func readClassicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readClassicAssignments(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = names
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -64,10 +64,10 @@ func decodeClassicAssignment(encoded []byte) (out []observed.TopicPartition) {
 }
 
 // readConsumerAssignments reads the members and assignments of groups that use the consumer protocol of KIP-848.
-func readConsumerAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readConsumerAssignments(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = names
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -88,10 +88,10 @@ func readConsumerAssignments(ctx context.Context, to sender, names []string) (ma
 
 // readShareAssignments reads the members and assignments of share groups (KIP-932), in which several members may share a
 // partition.
-func readShareAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readShareAssignments(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrShareGroupDescribeRequest()
 	req.GroupIDs = names
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -113,10 +113,10 @@ func readShareAssignments(ctx context.Context, to sender, names []string) (map[s
 // readStreamsAssignments reads the members of Kafka Streams groups (KIP-1071), and derives their partitions from their tasks. An
 // active task reads one partition of each source topic of its subtopology, and a standby or warm-up task reads one partition
 // of each changelog topic.
-func readStreamsAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readStreamsAssignments(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrStreamsGroupDescribeRequest()
 	req.Groups = names
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}

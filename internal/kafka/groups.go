@@ -43,8 +43,8 @@ func nonEmptyGroupsOfType(groupType string) func(observed.ListedGroup) bool {
 // ListGroups asks a broker for the groups of consumers that it coordinates, sorted by name. With DESCRIBE on the cluster,
 // Kafka also lists the groups that the user may not describe (KafkaApis.handleListGroupsRequest).
 func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observed.ListedGroup, err error) {
-	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		listed, err = listGroups(ctx, to)
+	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		listed, err = listGroups(ctx, requestor)
 		return err
 	})
 	if err != nil {
@@ -74,8 +74,8 @@ func (c *Client) DescribeGroups(ctx context.Context, broker int32, listed []obse
 	return groups
 }
 
-func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) {
-	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, to)
+func listGroups(ctx context.Context, requestor sender) ([]observed.ListedGroup, error) {
+	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,8 @@ func (c *Client) sendGroupRequest(ctx context.Context, broker int32, request gro
 		names[i] = g.Name
 	}
 	var answers map[string]observed.Group
-	err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) (err error) {
-		answers, err = request.send(ctx, to, names)
+	err := c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) (err error) {
+		answers, err = request.send(ctx, requestor, names)
 		return err
 	})
 	for _, g := range groups {
@@ -135,14 +135,14 @@ type offsetFetchByName struct{ *kmsg.OffsetFetchRequest }
 func (offsetFetchByName) MaxVersion() int16 { return 9 }
 
 // readCommittedOffsets fetches the committed offsets of several groups at once, which Kafka allows since 3.0 (KIP-709).
-func readCommittedOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readCommittedOffsets(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	for _, name := range names {
 		g := kmsg.NewOffsetFetchRequestGroup()
 		g.Group, g.Topics = name, nil // all
 		req.Groups = append(req.Groups, g)
 	}
-	resp, err := to.Request(ctx, offsetFetchByName{req})
+	resp, err := requestor.Request(ctx, offsetFetchByName{req})
 	if err != nil {
 		return nil, err
 	}
@@ -164,12 +164,12 @@ func readCommittedOffsets(ctx context.Context, to sender, names []string) (map[s
 
 // readShareOffsets asks for the start offsets of share groups (KIP-932). A group is done with all records before its start
 // offset, and may be done with some later ones.
-func readShareOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+func readShareOffsets(ctx context.Context, requestor sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for _, name := range names {
 		req.Groups = append(req.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: name}) // all topics
 	}
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}

@@ -78,7 +78,7 @@ func (c *Client) topicPatternsInACLs(ctx context.Context) (literals, prefixes []
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeTopic, kmsg.ACLResourcePatternTypeAny
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := req.RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s %s: %w", op.verb, subject, err)
 	}

@@ -36,7 +36,7 @@ func (c *Client) checkKafka3Version(ctx context.Context, describeClusterVersion 
 		return fmt.Errorf("%w: the broker supports DescribeCluster up to version %d, but fenced brokers are shown from version %d on (Kafka 4.0); upgrade the brokers",
 			ErrUnsupportedVersion, describeClusterVersion, firstVersionWithFencedBrokers)
 	}
-	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.toAny())
+	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.anyBrokerSender())
 	if err != nil {
 		return err
 	}
@@ -84,19 +84,19 @@ func checkKafka3Metadata(resp *kmsg.MetadataResponse) error {
 // KRaft, any broker forwards these requests. With ZooKeeper, only the controller accepts them
 // (KafkaApis.maybeForwardToController).
 func (c *Client) toAnyThenController() sender {
-	s := c.toAny()
-	s.destination = controllerFallback{c: c, anyBroker: s.destination}
+	s := c.anyBrokerSender()
+	s.destination = anyBrokerThenController{c: c, anyBroker: s.destination}
 	return s
 }
 
-// controllerFallback sends a request to any broker first, and to the controller if that broker answers NOT_CONTROLLER.
-type controllerFallback struct {
+// anyBrokerThenController sends a request to any broker first, and to the controller if that broker answers NOT_CONTROLLER.
+type anyBrokerThenController struct {
 	anyBroker kmsg.Requestor
 	c         *Client
 }
 
 // Request implements kmsg.Requestor.
-func (n controllerFallback) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (n anyBrokerThenController) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := n.anyBroker.Request(ctx, req)
 	// franz-go may have cached a former controller, and looks for the new controller only after a refusal. That is why the
 	// controller is tried twice.

@@ -71,7 +71,7 @@ func TestKafkaVersionsTooOldForSafeReplicaMovesAreRefused(t *testing.T) {
 	}
 }
 
-func TestBrokerWithoutMetadataIsNotMistakenForAnEmptyCluster(t *testing.T) {
+func TestReadsFailWhenAKafka3BrokerReturnsEmptyMetadata(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	offering(embedded, map[kmsg.Key]int16{kmsg.DescribeCluster: 0, kmsg.DescribeLogDirs: 4, kmsg.ListPartitionReassignments: 0})
 	answered(embedded, func(*kmsg.DescribeClusterRequest, *kmsg.DescribeClusterResponse) {})
@@ -84,7 +84,7 @@ func TestBrokerWithoutMetadataIsNotMistakenForAnEmptyCluster(t *testing.T) {
 	}
 }
 
-func TestPartitionsFailsOnKafka3IfATopicHasNoID(t *testing.T) {
+func TestReadingPartitionsFailsOnKafka3IfATopicHasNoID(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 		a.Brokers, a.Topics = []kmsg.MetadataResponseBroker{{Host: "127.0.0.1"}}, []kmsg.MetadataResponseTopic{{Topic: new("orders")}}

@@ -20,14 +20,15 @@ func (c *Client) LogDirs(ctx context.Context, broker int32) ([]observed.LogDir, 
 	return c.readLogDirs(ctx, broker, false)
 }
 
-// Replicas is like LogDirs, but also lists the replicas in each directory (observed.LogDir.Held).
+// Replicas returns a broker's log directories together with the list of replicas in each, which is the field LogDir.Held.
+// LogDirs leaves that list empty. Both methods set LogDir.Replicas, which is only the number of replicas.
 func (c *Client) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	return c.readLogDirs(ctx, broker, true)
 }
 
 func (c *Client) readLogDirs(ctx context.Context, broker int32, listReplicas bool) (dirs []observed.LogDir, err error) {
-	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		dirs, err = describeLogDirs(ctx, broker, to, listReplicas)
+	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		dirs, err = describeLogDirs(ctx, broker, requestor, listReplicas)
 		return err
 	})
 	if err != nil {
@@ -36,11 +37,11 @@ func (c *Client) readLogDirs(ctx context.Context, broker int32, listReplicas boo
 	return dirs, nil
 }
 
-func describeLogDirs(ctx context.Context, broker int32, to sender, listReplicas bool) ([]observed.LogDir, error) {
+func describeLogDirs(ctx context.Context, broker int32, requestor sender, listReplicas bool) ([]observed.LogDir, error) {
 	op := operation{verb: "describe", requiredACL: "DESCRIBE on the cluster"}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	req.Topics = nil // all
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +106,8 @@ func (c *Client) AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map
 	if len(dirs) == 0 {
 		return map[observed.TopicPartition]error{}, nil
 	}
-	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		answers, err = alterReplicaLogDirs(ctx, to, dirs)
+	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		answers, err = alterReplicaLogDirs(ctx, requestor, dirs)
 		return err
 	})
 	if err != nil {
@@ -123,7 +124,7 @@ var logDirErrorMessages = map[int16]*string{
 	kerr.InvalidReplicaAssignment.Code: new("the log directory is cordoned"),
 }
 
-func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error) {
+func alterReplicaLogDirs(ctx context.Context, requestor sender, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "choose the log directory of", noun: "partition", requiredACL: "ALTER on the cluster"}
 	byDir := map[string][]observed.TopicPartition{}
 	for _, p := range slices.SortedFunc(maps.Keys(dirs), observed.Compare) {
@@ -140,7 +141,7 @@ func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.Topic
 		}
 		req.Dirs = append(req.Dirs, dir)
 	}
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,7 @@ func TestNewRefusesInvalidSecuritySettings(t *testing.T) {
 	}
 }
 
-func TestSecuritySettingsKeptForErrorMessagesOmitThePassword(t *testing.T) {
+func TestClientOmitsThePasswordFromItsCopyOfTheSettings(t *testing.T) {
 	c, err := New(Config{
 		BootstrapServers: []string{"kafka:9092"},
 		Security:         security.Config{SASL: &security.SASL{Mechanism: security.MechanismPlain, Username: "me", Password: "tell-nobody"}},

@@ -23,8 +23,8 @@ type topicSize struct {
 	partitions int32
 }
 
-// Written reports whether any record was ever written to each topic, including records that have since been deleted or have
-// expired. topics maps names to partition counts. Written sends one ListOffsets request to each broker that leads one of the
+// Written reports for each topic whether it was ever written to, even if its records have since been deleted or have expired.
+// topics maps names to partition counts. The call sends one ListOffsets request to each broker that leads one of the
 // partitions.
 func (c *Client) Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error) {
 	op := operation{verb: "read the offsets of", requiredACL: "DESCRIBE on the topic"}
@@ -38,8 +38,8 @@ func (c *Client) Written(ctx context.Context, topics map[string]int32) (map[stri
 		send: func(ctx context.Context, topicSizes []topicSize) (map[string]observed.Value[bool], error) {
 			return c.findWrittenTopics(ctx, op, topicSizes)
 		},
-		errorAnswer: observed.Unknown[bool],
-		errorIn:     observed.Value[bool].Err,
+		answerFromError: observed.Unknown[bool],
+		errorFromAnswer: observed.Value[bool].Err,
 	}.run(ctx, c, topicSizes)
 }
 
@@ -58,9 +58,9 @@ func (c *Client) findWrittenTopics(
 		}
 		req.Topics = append(req.Topics, topic)
 	}
-	to := c.toCluster()
-	to.destination = partitionLeaders{c}
-	resp, err := req.RequestWith(ctx, to)
+	requestor := c.autoRoutingSender()
+	requestor.destination = partitionLeaders{c} // keep the retries, but send each partition to its leader
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return nil, err
 	}
@@ -170,8 +170,8 @@ func (c *Client) replicaOffsets(
 		return map[observed.TopicPartition]int64{}, nil
 	}
 	offsets := make(map[observed.TopicPartition]int64, len(partitions))
-	err := c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		return listOffsets(ctx, to, debuggingReplicaID, readUncommitted, partitions, func(string) int64 { return timestamp },
+	err := c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		return listOffsets(ctx, requestor, debuggingReplicaID, readUncommitted, partitions, func(string) int64 { return timestamp },
 			func(p observed.TopicPartition, o observed.Offset) {
 				if o.Offset >= 0 {
 					offsets[p] = o.Offset
@@ -193,8 +193,8 @@ const maxPartitionsPerSearch = 2000
 func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error) {
 	found := make(map[observed.TopicPartition]observed.Offset, len(partitions))
 	for part := range slices.Chunk(partitions, maxPartitionsPerSearch) {
-		err := c.askBroker(ctx, leader, func(ctx context.Context, to sender) error {
-			return listOffsets(ctx, to, consumerReplicaID, readUncommitted, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
+		err := c.askBroker(ctx, leader, func(ctx context.Context, requestor sender) error {
+			return listOffsets(ctx, requestor, consumerReplicaID, readUncommitted, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
 		})
 		if err != nil {
 			return found, fmt.Errorf("read offsets on broker %d: %w", leader, err)
@@ -208,8 +208,8 @@ func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []o
 // (Partition.fetchOffsetForTimestamp in Kafka). A partition that the broker does not lead is not in the answer.
 func (c *Client) StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	stable := make(map[observed.TopicPartition]int64, len(partitions))
-	err := c.askBroker(ctx, leader, func(ctx context.Context, to sender) error {
-		return listOffsets(ctx, to, consumerReplicaID, readCommitted, partitions, func(string) int64 { return observed.EndOfLog },
+	err := c.askBroker(ctx, leader, func(ctx context.Context, requestor sender) error {
+		return listOffsets(ctx, requestor, consumerReplicaID, readCommitted, partitions, func(string) int64 { return observed.EndOfLog },
 			func(p observed.TopicPartition, o observed.Offset) { stable[p] = o.Offset })
 	})
 	if err != nil {
@@ -222,7 +222,7 @@ func (c *Client) StableOffsets(ctx context.Context, leader int32, partitions []o
 const readUncommitted, readCommitted = 0, 1
 
 // listOffsets sends one ListOffsets request, and calls visit for each partition that is answered without an error.
-func listOffsets(ctx context.Context, to sender, replicaID int32, isolation int8, partitions []observed.TopicPartition, timestamp func(topic string) int64,
+func listOffsets(ctx context.Context, requestor sender, replicaID int32, isolation int8, partitions []observed.TopicPartition, timestamp func(topic string) int64,
 	visit func(observed.TopicPartition, observed.Offset),
 ) error {
 	op := operation{verb: "read the offsets of", requiredACL: "DESCRIBE on the topic"}
@@ -239,7 +239,7 @@ func listOffsets(ctx context.Context, to sender, replicaID int32, isolation int8
 		}
 		req.Topics = append(req.Topics, t)
 	}
-	resp, err := req.RequestWith(ctx, to)
+	resp, err := req.RequestWith(ctx, requestor)
 	if err != nil {
 		return err
 	}

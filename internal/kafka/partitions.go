@@ -33,7 +33,8 @@ func (c *Client) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return mergeReassignments(partitions, reassigning), nil
 }
 
-// ListedPartitions is like Partitions, but does not read the reassignments, so it needs no ACL on the cluster resource.
+// ListedPartitions returns all partitions as a broker's Metadata response lists them, without the ongoing reassignments.
+// Unlike Partitions, it therefore needs no ACL on the cluster resource.
 func (c *Client) ListedPartitions(ctx context.Context) ([]observed.Partition, error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
@@ -44,7 +45,7 @@ func (c *Client) allTopics(ctx context.Context) (*kmsg.MetadataResponse, error) 
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false
 	req.Topics = nil // all
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := req.RequestWith(ctx, c.anyBrokerSender())
 	switch {
 	case err != nil:
 		return nil, err
@@ -148,13 +149,13 @@ func (c *Client) allReassignments(ctx context.Context) ([]observed.Partition, er
 	// Ignore any broker that the context pins reads to (observed.WithSource). The controller's answer is the same through
 	// every broker, and the pinned broker may have just lost its connection to the controllers.
 	resp, err := readFromAnyBroker(observed.WithoutSource(ctx), c, func(
-		ctx context.Context, to sender,
+		ctx context.Context, requestor sender,
 	) (*kmsg.ListPartitionReassignmentsResponse, error) {
 		req := kmsg.NewPtrListPartitionReassignmentsRequest()
 		req.TimeoutMillis = c.requestTimeoutMillis()
 		req.Topics = nil // all
-		to.destination = controllerFallback{c: c, anyBroker: to.destination}
-		return req.RequestWith(ctx, to)
+		requestor.destination = anyBrokerThenController{c: c, anyBroker: requestor.destination}
+		return req.RequestWith(ctx, requestor)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", op.verb, subject, err)
@@ -207,8 +208,8 @@ func (c *Client) TopicPartitions(ctx context.Context, topics []string) (map[stri
 		send: func(ctx context.Context, names []string) (map[string]observed.Value[observed.Topic], error) {
 			return c.topicPartitions(ctx, op, names)
 		},
-		errorAnswer: observed.Unknown[observed.Topic],
-		errorIn:     observed.Value[observed.Topic].Err,
+		answerFromError: observed.Unknown[observed.Topic],
+		errorFromAnswer: observed.Value[observed.Topic].Err,
 	}.run(ctx, c, distinct(topics, identity[string]))
 	if err != nil {
 		return nil, fmt.Errorf("read the partitions of %d topics: %w", len(topics), err)

@@ -27,7 +27,9 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 		_ = c.refreshBrokerList(ctx) // if this fails, the bootstrap servers can still be asked
 	}
 	q, err := readFromAnyBroker(ctx, c, describeQuorum)
-	if err != nil && isPermanent(err) && !IsRetriable(err) {
+	// endsRetries is true if an immediate retry is pointless, and IsRetriable if a later call may succeed. The quorum counts
+	// as hidden only if Kafka will keep refusing: not after NOT_CONTROLLER or failed authentication, for example.
+	if err != nil && endsRetries(err) && !IsRetriable(err) {
 		return q, fmt.Errorf("%w: %w", observed.ErrQuorumHidden, err)
 	}
 	return q, err
@@ -41,7 +43,7 @@ type forwardedRequest struct{ kmsg.Request }
 // Timeout implements kmsg.TimeoutRequest.
 func (forwardedRequest) Timeout() int32 { return 0 }
 
-func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
+func describeQuorum(ctx context.Context, requestor sender) (observed.Quorum, error) {
 	op := operation{verb: "describe", requiredACL: "DESCRIBE on the cluster"}
 	const subject = "the metadata quorum"
 	topic := kmsg.NewDescribeQuorumRequestTopic()
@@ -50,7 +52,7 @@ func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = append(req.Topics, topic)
-	rawResp, err := to.Request(ctx, forwardedRequest{req})
+	rawResp, err := requestor.Request(ctx, forwardedRequest{req})
 	if err != nil {
 		return observed.Quorum{}, fmt.Errorf("describe %s: %w", subject, err)
 	}

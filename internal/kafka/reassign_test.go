@@ -31,7 +31,7 @@ func moving(embedded *testkafka.Embedded, code int16, partitions ...observed.Par
 	})
 }
 
-func TestReassignmentsReturnsOnlyTheRequestedTopics(t *testing.T) {
+func TestClientReturnsReassignmentsOnlyForTheRequestedTopics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	inFlight := func(topic string, id int32) observed.Partition {
@@ -53,7 +53,7 @@ func TestReassignmentsReturnsOnlyTheRequestedTopics(t *testing.T) {
 	}
 }
 
-func TestListingReassignmentsWithoutPermissionNamesTheMissingACL(t *testing.T) {
+func TestErrorMentionsTheACLWhenListingReassignmentsIsDenied(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	moving(embedded, kerr.ClusterAuthorizationFailed.Code)
@@ -66,7 +66,7 @@ func TestListingReassignmentsWithoutPermissionNamesTheMissingACL(t *testing.T) {
 	}
 }
 
-func TestTopicPartitionsIncludesOngoingReassignments(t *testing.T) {
+func TestClientIncludesOngoingReassignmentsWhenReadingSelectedTopics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {

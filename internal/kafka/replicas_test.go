@@ -19,7 +19,7 @@ func partitionOf(topic string, id int32) observed.TopicPartition {
 	return observed.TopicPartition{Topic: topic, Partition: id}
 }
 
-func TestReplicasListsTheReplicasInEachLogDir(t *testing.T) {
+func TestClientReturnsTheReplicasInEachLogDir(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	answered(embedded, func(_ *kmsg.DescribeLogDirsRequest, a *kmsg.DescribeLogDirsResponse) {

@@ -15,7 +15,7 @@ import (
 )
 
 // This file decides which broker receives a request, and how often the request is retried. A Client method gets a sender from
-// a function such as toAny or askBroker, and sends its request through that sender.
+// a function such as anyBrokerSender or askBroker, and sends its request through that sender.
 
 const (
 	// defaultAttempts is how often a request is sent while brokers cannot be reached. With the backoff, all attempts together
@@ -66,7 +66,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		lastErr = err
 		s.c.refreshAfterError(err)
 		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
-		if _, pinned := observed.Source(ctx); isPermanent(err) || pinned && errors.Is(err, ErrTimeout) {
+		if _, pinned := observed.Source(ctx); endsRetries(err) || pinned && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
@@ -80,12 +80,13 @@ func (c *Client) refreshAfterError(err error) {
 		// The brokers may have changed since the last request.
 		c.kgo.ForceMetadataRefresh()
 	case errors.Is(err, ErrAuthentication) && c.saslMechanism != nil:
-		c.saslMechanism.Refused()
+		c.saslMechanism.Refused() // notifies the mechanism, so that it can replace a cached OAuth token
 	}
 }
 
-// isPermanent reports whether another attempt would end in the same way.
-func isPermanent(err error) bool {
+// endsRetries reports whether a sender gives up after this error, because an immediate retry would end in the same way. It is
+// not the opposite of IsRetriable, which says whether a later call may succeed: both are true for ErrAuthentication.
+func endsRetries(err error) bool {
 	_, answered := errors.AsType[*Error](err)
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
@@ -94,10 +95,12 @@ func isPermanent(err error) bool {
 // request. franz-go refuses to send such a request but does not export that error, so this function asks a broker for its API
 // versions.
 func (c *Client) detectUnsupportedRequest(ctx context.Context, req kmsg.Request, err error) error {
-	if err == nil || isPermanent(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
+	// Return the errors that this package has already classified. Only an error that matches none of these tests may be the
+	// unexported error of franz-go.
+	if err == nil || endsRetries(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
-	versions, askErr := newAPIVersionsRequest().RequestWith(ctx, c.toAny().destination)
+	versions, askErr := newAPIVersionsRequest().RequestWith(ctx, c.anyBrokerSender().destination)
 	if askErr != nil || versions.ErrorCode != 0 || slices.ContainsFunc(versions.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
 		return k.ApiKey == req.Key() && k.MinVersion <= req.MaxVersion()
 	}) {
@@ -138,16 +141,16 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// toCluster returns a sender that lets franz-go choose the brokers, and split the request among them.
-func (c *Client) toCluster() sender {
+// autoRoutingSender returns a sender that lets franz-go choose the brokers, and split the request among them.
+func (c *Client) autoRoutingSender() sender {
 	return sender{c: c, destination: c.kgo, attempts: defaultAttempts, destinationLabel: c.clusterLabel()}
 }
 
-// toController returns a sender for requests that the active controller handles. franz-go sends them to the broker that the
+// controllerSender returns a sender for requests that the active controller handles. franz-go sends them to the broker that the
 // cluster reports as controller, and may keep doing so for seconds after that broker has died. If that broker cannot be
 // reached, the sender asks the other brokers, which forward the request.
-func (c *Client) toController() sender {
-	s := c.toAny()
+func (c *Client) controllerSender() sender {
+	s := c.anyBrokerSender()
 	s.destination = &controllerFirst{c: c, anyBroker: s.destination}
 	return s
 }
@@ -173,8 +176,8 @@ func (f *controllerFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.R
 	return resp, err
 }
 
-// toAny returns a sender for requests that any broker can answer, or forward to the active controller (KIP-590).
-func (c *Client) toAny() sender {
+// anyBrokerSender returns a sender for requests that any broker can answer, or forward to the active controller (KIP-590).
+func (c *Client) anyBrokerSender() sender {
 	return c.newRotatingSender(&anyBroker{c: c, startIndex: c.brokerRotation.Add(1)})
 }
 
@@ -193,9 +196,9 @@ func (c *Client) newRotatingSender(brokers *anyBroker) sender {
 // each Metadata response. That cache can hold up to ten thousand topics, and this package never reads it.
 type anyBroker struct {
 	c *Client
-	// startIndex is the position in the list of brokers at which this request starts. attemptIndex is the number of the next
-	// attempt: with three known brokers, attempts 0 to 2 go to these brokers, and attempt 3 to a bootstrap server.
-	startIndex, attemptIndex uint64
+	// startIndex is the position in the list of brokers at which this request starts. nextStep advances with each
+	// attempt: with three known brokers, steps 0 to 2 go to these brokers, and step 3 to a bootstrap server.
+	startIndex, nextStep uint64
 }
 
 // Request implements kmsg.Requestor.
@@ -207,8 +210,8 @@ func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Respons
 		return oneBroker{c: a.c, id: id}.Request(ctx, req)
 	}
 	brokers, seeds := a.c.kgo.DiscoveredBrokers(), a.c.kgo.SeedBrokers()
-	n := a.attemptIndex % uint64(len(brokers)+len(seeds))
-	a.attemptIndex++
+	n := a.nextStep % uint64(len(brokers)+len(seeds))
+	a.nextStep++
 	if n < uint64(len(brokers)) {
 		return brokers[(a.startIndex+n)%uint64(len(brokers))].Request(ctx, req)
 	}
@@ -306,7 +309,7 @@ func (c *Client) runDiscovery(ctx context.Context, broker int32) error {
 // refreshBrokerList lets franz-go learn the addresses of the brokers. If one broker is slow to answer, it asks another broker
 // as well.
 func (c *Client) refreshBrokerList(ctx context.Context) error {
-	s := c.toCluster()
+	s := c.autoRoutingSender()
 	s.skipMetrics = true
 	_, err := observed.FirstAnswer(ctx, hedgeDelay, maxHedgedAttempts, func(ctx context.Context, _ int) (kmsg.Response, error) {
 		return s.Request(ctx, newBrokerListRequest())

@@ -22,8 +22,8 @@ const (
 // ErrUnreachable means that it is down. The active controller cannot be asked instead, because it does not describe the
 // configs of other nodes (ConfigHelper.describeConfigs in Kafka; observed on 4.3.2).
 func (c *Client) ThrottleRates(ctx context.Context, broker int32) (rates observed.ThrottleRates, err error) {
-	err = c.askBroker(ctx, broker, func(ctx context.Context, to sender) error {
-		rates, err = throttleRates(ctx, to, broker)
+	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
+		rates, err = throttleRates(ctx, requestor, broker)
 		return err
 	})
 	if err != nil {
@@ -32,11 +32,12 @@ func (c *Client) ThrottleRates(ctx context.Context, broker int32) (rates observe
 	return rates, nil
 }
 
-func throttleRates(ctx context.Context, to sender, broker int32) (rates observed.ThrottleRates, err error) {
+func throttleRates(ctx context.Context, requestor sender, broker int32) (rates observed.ThrottleRates, err error) {
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(broker))
 	resource.ConfigNames = []string{leaderRate, followerRate, withinBrokerRate}
-	entries, err := describeBrokerResource(ctx, to, resource, true)
+	// The synonyms show whether a rate is set on this broker, or only inherited.
+	entries, err := describeBrokerResource(ctx, requestor, resource, withSynonyms)
 	if err != nil {
 		return rates, err
 	}
@@ -64,6 +65,8 @@ func (c *Client) SetThrottleRates(ctx context.Context, broker int32, rates obser
 	ops := []ConfigOp{rateOp(leaderRate, rates.Leader), rateOp(followerRate, rates.Follower), rateOp(withinBrokerRate, rates.WithinBroker)}
 	err := c.AlterBrokerConfig(ctx, broker, ops)
 	if errors.Is(err, ErrUnreachable) {
+		// Only a controller can change the configs of a stopped broker. If Config.Controllers is empty, this Client knows no
+		// address of a controller, so the user has to start the broker.
 		if len(c.servers.Load().controllers) == 0 {
 			err = fmt.Errorf("%w; start the broker: otherwise only a controller accepts the change, and the client knows none", err)
 		} else {

@@ -45,7 +45,7 @@ func (c *Client) ThrottledReplicas(ctx context.Context, topics []string) (map[st
 }
 
 func (c *Client) readThrottleLists(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
-	return c.topicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, nil)
+	return c.readFilteredTopicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, nil)
 }
 
 // listValue returns the entries of a list-valued config.
@@ -59,9 +59,9 @@ func (t TopicConfig) listValue(configName string) []string {
 	return entries
 }
 
-// AddThrottledReplicas adds to the lists of throttled replicas of topics, and keeps all existing entries. A list that is "*" is
-// left unchanged. It makes one DescribeConfigs request and one IncrementalAlterConfigs request for as many topics as Kafka
-// takes.
+// AddThrottledReplicas adds to the lists of throttled replicas of topics, and keeps all existing entries. A list that is "*"
+// is left unchanged. It sends one DescribeConfigs request and usually one IncrementalAlterConfigs request. Changes that
+// exceed Kafka's limits for one request are split into several requests.
 //
 // The result has an entry for every topic. If a topic's error is ErrThrottledReplicasFull, only the entries that fit were
 // added, in the order in which they were given.
@@ -218,8 +218,9 @@ func (c *Client) applySubtractions(ctx context.Context, changes []TopicConfigCha
 		case config.Entries == nil:
 			topicErrs[change.Name] = removalNotVisibleError(change.Name)
 		case change.hasEntriesLeftIn(config):
-			// Leave out the lists that are "*": rewriteThrottleLists appends a marker entry to each list, and Kafka refuses
-			// to append to "*".
+			// Leave out the lists that are "*", because Kafka refuses to append to them. Before rewriteThrottleLists
+			// overwrites a list, it appends a dummy entry and waits for a broker to show it, which proves that the broker's
+			// copy of the list is up to date.
 			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool {
 				return slices.Contains(config.listValue(op.Name), everyReplica)
 			})

@@ -138,7 +138,7 @@ func TestAddThrottledReplicasAppendsOnlyAsManyEntriesAsFitInTheTopicConfig(t *te
 	}
 }
 
-func TestRemoveThrottledReplicasSubtractsEntriesAndDeletesEmptyLists(t *testing.T) {
+func TestUnthrottlingRemovesOnlyTheGivenReplicasFromTheThrottleConfig(t *testing.T) {
 	for name, test := range map[string]struct {
 		shown   []string
 		remove  observed.ThrottledReplicas

@@ -60,9 +60,9 @@ type TopicConfigChange struct {
 	Ops  []ConfigOp
 }
 
-// countRecords returns how many metadata records Kafka writes for the change: one for each config. For min.insync.replicas
+// countMetadataRecords returns how many metadata records Kafka writes for the change: one for each config. For min.insync.replicas
 // Kafka writes a second record, which clears the eligible leader replicas of the topic.
-func (c TopicConfigChange) countRecords() int {
+func (c TopicConfigChange) countMetadataRecords() int {
 	n := len(c.Ops)
 	for i := range c.Ops {
 		if c.Ops[i].Name == minInSync {
@@ -85,21 +85,21 @@ type ConfigOp struct {
 }
 
 // DescribeTopicConfigs reads the configuration of the topics with one DescribeConfigs request, without synonyms and
-// documentation. If configNames is not empty, the result has only the named configs and the configs that are set on each
+// documentation. If configNames is not empty, the client drops all but the named configs and the configs that are set on each
 // topic, which saves memory: a topic has more than thirty configs.
 //
 // The request always asks for all configs, because that is the only way to find the configs that are set on a topic:
 // DescribeConfigs can filter by name, but not by the source of a value.
 func (c *Client) DescribeTopicConfigs(ctx context.Context, topics []string, configNames ...string) (map[string]TopicConfig, error) {
-	return c.topicConfigs(ctx, topics, nil, newConfigFilter(configNames))
+	return c.readFilteredTopicConfigs(ctx, topics, nil, newConfigFilter(configNames))
 }
 
 // maxTopicsPerDescribeConfigs limits the topics in one request of TopicConfigs. The response takes more than a kilobyte for
 // each topic.
 const maxTopicsPerDescribeConfigs = 2000
 
-// TopicConfigs is like DescribeTopicConfigs, but for any number of topics: it sends one request for every 2,000 topics. A
-// topic that does not exist is not in the answer.
+// TopicConfigs is like DescribeTopicConfigs, but for any number of topics: it sends one request for every 2,000 topics. It
+// returns the types of package observed, and leaves out the topics that do not exist.
 func (c *Client) TopicConfigs(
 	ctx context.Context, topics []string, configNames ...string,
 ) (map[string]observed.Value[observed.TopicConfigs], error) {
@@ -131,24 +131,26 @@ func newConfigFilter(configNames []string) configFilter {
 	return keep
 }
 
-// topicConfigs reads the configs of topics, with two optional filters. configNames is sent to Kafka, which then returns only
-// these configs. keep is applied while the response is decoded: only the configs that are in keep or are set on the topic
-// remain. An empty filter lets all configs through.
-func (c *Client) topicConfigs(ctx context.Context, topics, configNames []string, keep configFilter) (map[string]TopicConfig, error) {
+// readFilteredTopicConfigs reads the configs of topics, with two optional filters. serverFilter is sent to Kafka, which then returns only
+// the configs with these names. clientFilter is applied while the response is decoded: only the configs that are in
+// clientFilter or are set on the topic remain. An empty filter lets all configs through.
+func (c *Client) readFilteredTopicConfigs(
+	ctx context.Context, topics, serverFilter []string, clientFilter configFilter,
+) (map[string]TopicConfig, error) {
 	op := operation{verb: "describe the configuration of", requiredACL: "DESCRIBE_CONFIGS on the topic"}
 	return batch[string, TopicConfig]{
 		op:   op,
 		name: identity[string],
 		send: func(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
-			return c.describeConfigs(ctx, op, topics, configNames, keep)
+			return c.sendDescribeConfigs(ctx, op, topics, serverFilter, clientFilter)
 		},
-		errorAnswer: func(err error) TopicConfig { return TopicConfig{Err: err} },
-		errorIn:     func(t TopicConfig) error { return t.Err },
+		answerFromError: func(err error) TopicConfig { return TopicConfig{Err: err} },
+		errorFromAnswer: func(t TopicConfig) error { return t.Err },
 	}.run(ctx, c, distinct(topics, identity[string]))
 }
 
-func (c *Client) describeConfigs(
-	ctx context.Context, op operation, topics, configNames []string, keep configFilter,
+func (c *Client) sendDescribeConfigs(
+	ctx context.Context, op operation, topics, serverFilter []string, clientFilter configFilter,
 ) (map[string]TopicConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = make([]kmsg.DescribeConfigsRequestResource, len(topics))
@@ -156,9 +158,9 @@ func (c *Client) describeConfigs(
 		req.Resources[i] = kmsg.NewDescribeConfigsRequestResource()
 		req.Resources[i].ResourceType = kmsg.ConfigResourceTypeTopic
 		req.Resources[i].ResourceName = name
-		req.Resources[i].ConfigNames = configNames
+		req.Resources[i].ConfigNames = serverFilter
 	}
-	resp, err := c.toAny().Request(ctx, configsRequest{req, op, keep})
+	resp, err := c.anyBrokerSender().Request(ctx, configsRequest{req, op, clientFilter})
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +172,7 @@ const minInSync = "min.insync.replicas"
 // MinInSyncReplicas reads the effective min.insync.replicas of topics with one DescribeConfigs request. Topics that do not
 // exist are left out. If some topics cannot be read, it returns the values of the remaining topics along with the first error.
 func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
-	configs, err := c.topicConfigs(ctx, topics, []string{minInSync}, nil)
+	configs, err := c.readFilteredTopicConfigs(ctx, topics, []string{minInSync}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("read %s of %d topics: %w", minInSync, len(topics), err)
 	}
@@ -201,12 +203,12 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 	return out, nil
 }
 
-// Storage reads the cleanup.policy and compression.type of topics, which say whether the brokers compact or recompress their
-// records, with one DescribeConfigs request. Topics that could not be read are left out, such as those on which the user
-// lacks DESCRIBE_CONFIGS.
+// Storage reports how the brokers store the records of each topic: whether they compact them (cleanup.policy), and whether
+// they recompress them (compression.type). It sends one DescribeConfigs request. Topics that could not be read are left out,
+// such as those on which the user lacks DESCRIBE_CONFIGS.
 func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	const policy, compression = "cleanup.policy", "compression.type"
-	configs, err := c.topicConfigs(ctx, topics, []string{policy, compression}, nil)
+	configs, err := c.readFilteredTopicConfigs(ctx, topics, []string{policy, compression}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("read %s of %d topics: %w", policy, len(topics), err)
 	}
@@ -238,9 +240,9 @@ func (c *Client) alterConfigsInBatches(
 ) (map[string]error, error) {
 	op := operation{verb: "alter the configuration of", requiredACL: "ALTER_CONFIGS on the topic"}
 	return batch[TopicConfigChange, error]{
-		op:           op,
-		name:         func(t TopicConfigChange) string { return t.Name },
-		countRecords: TopicConfigChange.countRecords,
+		op:                   op,
+		name:                 func(t TopicConfigChange) string { return t.Name },
+		countMetadataRecords: TopicConfigChange.countMetadataRecords,
 		countBytes: func(t TopicConfigChange) int {
 			sum := 0
 			for _, op := range t.Ops {
@@ -251,8 +253,8 @@ func (c *Client) alterConfigsInBatches(
 		send: func(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
 			return c.alterConfigs(ctx, op, changes, validateOnly)
 		},
-		errorAnswer: identity[error],
-		errorIn:     identity[error],
+		answerFromError: identity[error],
+		errorFromAnswer: identity[error],
 	}.run(ctx, c, changes)
 }
 
@@ -270,7 +272,7 @@ func (c *Client) alterConfigs(ctx context.Context, op operation, changes []Topic
 		}
 		req.Resources[i] = r
 	}
-	resp, err := req.RequestWith(ctx, c.toCluster())
+	resp, err := req.RequestWith(ctx, c.autoRoutingSender())
 	if err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ func TestTopicConfigsAreDecodedInEveryProtocolVersion(t *testing.T) {
 	}
 }
 
-func TestDecoderDropsTopicConfigsThatAreNeitherSetOnTheTopicNorRequested(t *testing.T) {
+func TestInheritedTopicConfigIsDroppedUnlessTheCallerAsksForIt(t *testing.T) {
 	got, err := readConfigs(lastConfigsVersion, encodedConfigs(lastConfigsVersion), minInSync)
 	entries := got["orders"].Entries
 	if _, kept := entries["segment.ms"]; err != nil || kept || len(entries) != 3 {
@@ -76,7 +76,7 @@ func TestDecoderDropsTopicConfigsThatAreNeitherSetOnTheTopicNorRequested(t *test
 	}
 }
 
-func TestDecodedTopicConfigsShareMemoryOnlyIfTheyAreIdentical(t *testing.T) {
+func TestTwoTopicsShareOneMapOnlyWhenTheirConfigsAreIdentical(t *testing.T) {
 	type option = kmsg.DescribeConfigsResponseResourceConfig
 	own := kmsg.ConfigSourceDynamicTopicConfig
 	answer := kmsg.DescribeConfigsResponse{Version: lastConfigsVersion}

@@ -33,8 +33,9 @@ type valueError struct {
 func (f valueError) Error() string { return f.text }
 func (f valueError) Unwrap() error { return f.kind }
 
-// formThrottled is the Option.Form of a config that lists throttled replicas: either partition:broker pairs, or * for all
-// replicas (ThrottledReplicaListValidator in org.apache.kafka.storage.internals.log).
+// formThrottled names the special syntax of a config that lists throttled replicas. The Type of such a config is List, and
+// its value is either partition:broker pairs, or * for all replicas (ThrottledReplicaListValidator in
+// org.apache.kafka.storage.internals.log).
 const formThrottled = "throttled-replicas"
 
 // throttledReplicaPattern matches one entry of a list of throttled replicas. Like Kafka, it accepts an empty entry.

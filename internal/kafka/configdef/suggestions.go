@@ -17,7 +17,7 @@ import (
 // empty string if there is no good guess.
 func (o Option) formatSuggestion(value string) string {
 	for _, guess := range o.guessIntendedValues(trimLikeJava(value)) {
-		if o.validate(guess).kind == nil {
+		if isValid := o.validate(guess).kind == nil; isValid {
 			return ": write " + guess
 		}
 	}

@@ -11,7 +11,8 @@ import (
 )
 
 // This file loads options.json, the generated table of Kafka's broker and topic configs, and looks up definitions in it. The
-// table stores a definition (an Option) only once for all the Kafka releases in which it is identical.
+// type Option defines one config: its name, type and valid values. The table stores an Option only once for all the Kafka
+// releases in which it is identical.
 
 //go:embed options.json
 var tableJSON []byte
@@ -37,14 +38,15 @@ type Table struct {
 	Broker []Definition `json:"broker"`
 }
 
-// Definition is a config definition together with the releases that share it.
+// Definition is one entry of the stored Table: an Option, with the releases that share it.
 type Definition struct {
 	// In lists the Kafka versions that have this definition.
 	In []string `json:"in"`
 	Option
 }
 
-// versionedOption is a config definition with the releases that have it. Bit i of releaseMask stands for Table.Releases[i].
+// versionedOption is the in-memory form of a table entry, with its releases as a bit mask. Bit i of releaseMask stands for
+// Table.Releases[i].
 type versionedOption struct {
 	releaseMask uint64
 	option      *Option

@@ -116,7 +116,7 @@ func checkDefault(t *testing.T, version, name string, find func(version, name st
 	}
 }
 
-func TestParsingTheConfigTableFailsIfAKafkaReleaseIsInvalid(t *testing.T) {
+func TestConfigTableIsRejectedWhenItsVersionDataIsIncomplete(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"no JSON":            `{`,

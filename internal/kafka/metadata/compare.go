@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// compareWithSecondBroker checks the view against the metadata of a second broker, the first of otherBrokers that answers. If
-// the two brokers disagree, it sets v.Stale.
+// compareWithSecondBroker checks v, which holds the metadata that the broker v.sourceBroker reported, against the metadata of
+// a second broker: the first of otherBrokers that answers. If the two brokers disagree, it sets v.Stale.
 //
 // The metadata of a busy cluster changes between any two responses. So after a disagreement, both brokers are read again
 // after a pause, and a difference counts only if the same partition or broker still differs. If that second reading fails,
@@ -26,7 +26,7 @@ func (v *View) compareWithSecondBroker(ctx context.Context, kafka Kafka, otherBr
 	if len(disagreements) == 0 {
 		return
 	}
-	pair := []int32{*v.source, otherMetadata.broker}
+	pair := []int32{*v.sourceBroker, otherMetadata.broker}
 	pause(ctx, secondReadingDelay)
 	first, errFirst := readBrokerMetadata(ctx, kafka, pair[0], nil)
 	second, errSecond := readBrokerMetadata(ctx, kafka, pair[1], nil)

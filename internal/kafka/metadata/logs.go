@@ -61,9 +61,9 @@ func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) L
 		dirs, err := kafka.Replicas(ctx, b.ID)
 		a := answer{observed.From(dirs, err), map[string]bool{}}
 		for i := range dirs {
-			for _, log := range dirs[i].Held {
-				if !listed[log.Topic] {
-					a.unlisted[log.Topic] = true
+			for _, replica := range dirs[i].Held { // Held lists the replicas in the directory
+				if !listed[replica.Topic] {
+					a.unlisted[replica.Topic] = true
 				}
 			}
 		}
@@ -79,6 +79,7 @@ func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) L
 	}
 	maps.DeleteFunc(unlisted, func(topic string, _ bool) bool { return listed[topic] })
 	if logs.Unlisted = slices.Sorted(maps.Keys(unlisted)); len(logs.Unlisted) > 0 {
+		// Ask the same broker that reported the view's metadata, because another broker may know different topics.
 		logs.Hidden = observed.From(kafka.HiddenTopics(v.AtSource(ctx), logs.Unlisted))
 	}
 	return logs

@@ -38,7 +38,8 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 	}
 	v := &View{Registration: registration, Quorum: readQuorum(ctx, kafka)}
 	if confirm || len(v.caughtUpBrokers()) == 0 {
-		v.awaitSignsOfLife(ctx, kafka)
+		// Wait until each node has either fetched the metadata log again, which proves that it is alive, or counts as behind.
+		v.awaitNewMetadataFetches(ctx, kafka)
 	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
 		// Before blaming the controllers, check that the brokers still answer. They may have stopped meanwhile, or the
@@ -50,13 +51,14 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		return v, nil
 	}
 	untriedBrokers := v.fillFromCaughtUpBroker(ctx, kafka, v.caughtUpBrokers())
-	if confirm && v.source != nil {
+	if confirm && v.sourceBroker != nil {
 		v.compareWithSecondBroker(ctx, kafka, untriedBrokers)
 	}
 	return v, nil
 }
 
-// readQuorum reads the state of the quorum. If that fails unexpectedly, it checks whether any controller is active by calling
+// readQuorum reads the state of the quorum. ErrQuorumHidden is an expected error: the cluster uses ZooKeeper, or refuses
+// DescribeQuorum, as hosted services do. After any other error, it checks whether any controller is active by calling
 // Partitions, which also needs the active controller. If Partitions fails too, the result is ErrNoActiveController. Otherwise
 // the quorum is read once more.
 func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum] {
@@ -104,7 +106,7 @@ type brokerMetadata struct {
 
 // setMetadata fills the view with the metadata that one broker has reported.
 func (v *View) setMetadata(reported *brokerMetadata) {
-	v.source = new(reported.broker)
+	v.sourceBroker = new(reported.broker)
 	v.Registration = reported.registration
 	v.Partitions = observed.Known(reported.partitions)
 }

@@ -22,13 +22,13 @@ const (
 	maxPolls = int((observed.FetchTimeout+maxFetchWait)/pollInterval) + 2
 )
 
-// awaitSignsOfLife reads the quorum again until each node has either fetched the metadata log since the first reading, or
+// awaitNewMetadataFetches reads the quorum again until each node has either fetched the metadata log since the first reading, or
 // counts as behind. Without this wait, a script that stops one controller and immediately asks whether it may stop the next
 // would be told that both are alive.
 //
 // After an election, or a pause for garbage collection, nodes are behind for a moment. Such nodes get secondReadingDelay (one
 // second) to catch up.
-func (v *View) awaitSignsOfLife(ctx context.Context, kafka Kafka) {
+func (v *View) awaitNewMetadataFetches(ctx context.Context, kafka Kafka) {
 	firstReading, _ := v.Quorum.Get()
 	cutoff := firstReading.Now().Add(maxFetchWait)
 	for poll := 0; poll < maxPolls && v.Quorum.Known(); poll++ {

@@ -37,9 +37,9 @@ type View struct {
 	// Stale is nil if the metadata is current. Otherwise it is an observed.ErrStaleMetadata with the evidence.
 	Stale error
 
-	// source is the ID of the broker whose metadata the view holds. It is nil if the read was not pinned to a broker, so that
+	// sourceBroker is the ID of the broker whose metadata the view holds. It is nil if the read was not pinned to a broker, so that
 	// any broker may have answered.
-	source *int32
+	sourceBroker *int32
 }
 
 // Current returns the partitions if they were read and are not stale.
@@ -53,10 +53,10 @@ func (v *View) Current() ([]observed.Partition, error) {
 
 // AtSource returns a context that pins further reads to the broker whose metadata the view holds.
 func (v *View) AtSource(ctx context.Context) context.Context {
-	if v.source == nil {
+	if v.sourceBroker == nil {
 		return ctx
 	}
-	return observed.WithSource(ctx, *v.source)
+	return observed.WithSource(ctx, *v.sourceBroker)
 }
 
 // caughtUpBrokers returns the unfenced brokers that are not known to be behind the controllers' metadata log.

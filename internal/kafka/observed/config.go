@@ -13,8 +13,8 @@ type ConfigEntry struct {
 	ReadOnly bool
 	// Synonyms are the config's values from all sources, in order of precedence: the effective value comes first.
 	Synonyms []ConfigSynonym
-	// Awaited reports that Sluice has just changed the config, and that the broker does not report the change yet. Value and
-	// Synonyms already include the change.
+	// Awaited is true while Sluice waits for the broker to confirm a change: Sluice has just changed the config, and the
+	// broker still reports the old value. Value and Synonyms already include the change.
 	Awaited bool
 }
 

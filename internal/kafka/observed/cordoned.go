@@ -1,6 +1,7 @@
 package observed
 
-// CordonedLogDirs is the broker config that keeps new replicas off log directories of a broker (KIP-1066).
+// CordonedLogDirs is the broker config that lists the log directories in which the broker must not place new replicas
+// (KIP-1066).
 const CordonedLogDirs = "cordoned.log.dirs"
 
 // firstLevelWithCordons is the feature level of metadata version 4.3-IV0, the first version in which CordonedLogDirs has an
@@ -34,7 +35,9 @@ func (c Cluster) isCordonedByConfigFile(id int32) bool {
 	config, _ := c.Configs[id].Get()
 	entry := config[CordonedLogDirs]
 	static, _ := entry.Synonym(CordonedLogDirs, SourceStatic)
-	return features.Cordons() && entry.Value == "*" && static == "*" && !entry.Awaited
+	supportsCordons := features.Cordons()
+	changeIsPending := entry.Awaited // Sluice has just changed the config, and the broker does not report the change yet
+	return supportsCordons && entry.Value == "*" && static == "*" && !changeIsPending
 }
 
 // Cordons reports whether the metadata version supports cordoned log directories. Below that version, brokers refuse to set or

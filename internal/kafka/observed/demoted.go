@@ -10,13 +10,15 @@ import "strconv"
 // restarts a broker for it (KafkaConfigurationDiff.removeProperty).
 func DemotionMark(broker int32) string { return "sluice.demoted." + strconv.Itoa(int(broker)) }
 
-// Demotes reports whether this configuration contains the DemotionMark of the given broker.
+// Demotes reports whether this one configuration marks the given broker as demoted, that is, whether it contains the
+// DemotionMark. It changes nothing. To check the configurations of all brokers, use Cluster.Demoted.
 func (c Config) Demotes(broker int32) bool {
 	_, marked := c[DemotionMark(broker)]
 	return marked
 }
 
-// Demoted reports whether any broker's configuration contains the DemotionMark of the given broker.
+// Demoted reports whether the given broker is demoted. The DemotionMark is cluster-wide, so it is enough that any one broker
+// reports it.
 func (c Cluster) Demoted(broker int32) bool {
 	for _, answer := range c.Configs {
 		if config, _ := answer.Get(); config.Demotes(broker) {

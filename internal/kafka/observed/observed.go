@@ -35,7 +35,8 @@ type Registration struct {
 	// Brokers are sorted by ID, and include fenced brokers.
 	Brokers []Broker
 	// OnlyRunning reports that Kafka lists only running brokers, as it does before version 4.0. A broker that is missing from
-	// Brokers may then be stopped rather than removed. WithStopped adds such brokers.
+	// Brokers may then be stopped rather than removed. WithStopped finds such brokers in the partitions' lists of replicas,
+	// and adds them to Brokers.
 	OnlyRunning bool
 }
 
@@ -118,7 +119,8 @@ type LogDir struct {
 	// Total and Usable are the size and the free space of the directory's file system, in bytes (DescribeLogDirs from version
 	// 4 on). They are -1 if unknown.
 	Total, Usable int64
-	// Held are the replicas in the directory, sorted by topic and partition, if the caller asked for the individual replicas.
+	// Held lists the replicas that the directory holds, sorted by topic and partition. Unlike the count in Replicas, this
+	// list is filled in only if the caller asked for the individual replicas.
 	Held []Replica
 	// Cordoned reports whether the directory takes no new replicas. It is always false below metadata version 4.3-IV0.
 	Cordoned bool

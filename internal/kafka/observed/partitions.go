@@ -40,6 +40,7 @@ func FindPartition(partitions []Partition, key TopicPartition) *Partition {
 // log directories, instead of the current replica.
 func FindReplica(dirs []LogDir, key TopicPartition, future bool) (Replica, int) {
 	for i := range dirs {
+		// Held lists the replicas in the directory.
 		held := dirs[i].Held
 		first, _ := slices.BinarySearchFunc(held, key, func(r Replica, key TopicPartition) int {
 			return Compare(r.TopicPartition, key)

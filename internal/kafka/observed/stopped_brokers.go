@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// WithStopped returns the registration with the stopped brokers added, which Kafka 3 does not list. A broker is added if it
-// holds a replica of one of the partitions, or if it is in knownBrokers. Added brokers count as fenced, and have no rack. A
-// registration from Kafka 4, which lists fenced brokers itself, is returned unchanged.
+// WithStopped returns r, the cluster's list of brokers, with the stopped brokers added, because Kafka 3 omits them. A broker
+// is added if it holds a replica of one of the partitions, or if it is in knownBrokers. Added brokers count as fenced, and
+// have no rack. A list from Kafka 4, which lists fenced brokers itself, is returned unchanged.
 //
 // Kafka 3 does not distinguish a stopped broker from a removed broker. A stopped broker that was mistaken for removed would
 // lose its replicas.
@@ -39,10 +39,10 @@ func (r Registration) WithStopped(partitions []Partition, knownBrokers ...int32)
 // not a replica of the partition.
 //
 // The hint applies only with ZooKeeper. There, the controller asks a broker only once to delete a log, so a broker that was
-// down keeps the log (KafkaController.stopRemovedReplicasOfReassignedPartition). Pass Registration.OnlyRunning as
-// onlyRunning. If it is false, the cluster runs Kafka 4, which cannot use ZooKeeper, and the result is empty.
-func StrayLogs(onlyRunning bool) string {
-	if !onlyRunning {
+// down keeps the log (KafkaController.stopRemovedReplicasOfReassignedPartition). Kafka 4 cannot use ZooKeeper, so the result
+// is empty unless beforeKafka4 is true. Callers pass Registration.OnlyRunning, which is true only before Kafka 4.
+func StrayLogs(beforeKafka4 bool) string {
+	if !beforeKafka4 {
 		return ""
 	}
 	return " (with ZooKeeper, a broker never deletes a replica that was moved while it was down)"

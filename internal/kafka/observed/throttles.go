@@ -15,9 +15,10 @@ func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
 	return int32(p), int32(b), errP == nil && errB == nil
 }
 
-// OfCopies returns the entries that were added to throttle replica moves ("copies"). Only a replica move needs an explicit
-// entry in Followers, so OfCopies keeps the leader and follower entries of the partitions that have such an entry. It drops
-// wildcards, and partitions that are only in Leaders: those are permanent throttles that someone else has set.
+// OfCopies filters t down to the entries that throttle the copying of replicas in a reassignment. Only a reassignment needs
+// an explicit entry in Followers, so OfCopies keeps the leader and follower entries of the partitions that have such an
+// entry. It drops wildcards, and partitions that are only in Leaders: those are permanent throttles that someone else has
+// set.
 func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
 	isMoving := map[int32]bool{}
 	for _, entry := range t.Followers {

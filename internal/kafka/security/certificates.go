@@ -16,7 +16,8 @@ import (
 // This file parses certificates and keys, and reads the TLS settings from the data of a Kubernetes Secret. The secretReader
 // methods are steps of Parse (see parse_secret.go).
 
-// Keys of the TLS settings in a Secret: the brokers' CA, host name verification, and the client's certificate and key.
+// These constants name the TLS fields in the data of a Kubernetes Secret (the prefix Key means a key of that map): the
+// brokers' CA, host name verification, and the client's certificate and private key.
 const (
 	KeyBrokerCA        = "broker-ca.crt"
 	KeyHostNameCheck   = "ssl.endpoint.identification.algorithm"
@@ -65,6 +66,8 @@ func (t *TLS) KeyPair() (*tls.Certificate, error) {
 // KeyPair parses the certificate and the key. Errors do not quote them.
 func (k ClientKey) KeyPair() (*tls.Certificate, error) {
 	pair, err := tlskeys.Read(k.Certificate, []byte(k.Key))
+	// With a RefusedError, tlskeys has rejected the input before parsing it, for example because it is too large. That
+	// message is already clear and quotes nothing. Other errors come from the parser, and are reworded below.
 	if err == nil || errors.As(err, new(tlskeys.RefusedError)) {
 		return pair, err
 	}
@@ -102,9 +105,11 @@ func (r *secretReader) shouldSkipHostName(algorithm string) bool {
 	return algorithm == ""
 }
 
-// readClientCertificate returns the client's certificate and key, from either tls.crt and tls.key or user.crt and user.key.
-// Both results are empty if the Secret has none of these keys.
-func (r *secretReader) readClientCertificate() (certificate []byte, key Secret) {
+// readClientCertificate returns the client's certificate and private key. It reads them from the fields tls.crt and tls.key
+// of the Kubernetes Secret, or from user.crt and user.key. Both results are empty if none of these fields is set.
+//
+// The Go type Secret is unrelated to Kubernetes: it is a string that holds confidential text.
+func (r *secretReader) readClientCertificate() (certificate []byte, privateKey Secret) {
 	certificateField, keyField := KeyTLSCertificate, KeyTLSKey
 	if r.hasValue(KeyUserCertificate) || r.hasValue(KeyUserKey) {
 		if r.hasValue(KeyTLSCertificate) || r.hasValue(KeyTLSKey) {
@@ -124,6 +129,7 @@ func (r *secretReader) readClientCertificate() (certificate []byte, key Secret) 
 	}
 	t := TLS{Certificate: slices.Clone(r.data[certificateField]), Key: Secret(r.data[keyField])}
 	if _, err := t.KeyPair(); err != nil {
+		// recordError puts the name of the field in front, so the user reads: key "tls.key" and tls.crt: <problem>.
 		r.recordError(keyField, "and %s: %s", certificateField, err)
 	}
 	return t.Certificate, t.Key

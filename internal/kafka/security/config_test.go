@@ -80,7 +80,7 @@ func TestPasswordsAndKeysAreHiddenWhenSettingsArePrintedOrLogged(t *testing.T) {
 	}
 }
 
-func TestConfigStringDescribesTLSAndSASL(t *testing.T) {
+func TestPrintingAConfigShowsItsTLSAndSASLSettings(t *testing.T) {
 	tests := map[string]struct {
 		security security.Config
 		want     string

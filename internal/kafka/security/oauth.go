@@ -15,18 +15,18 @@ const (
 	KeyOAuthCA       = "oauth.ca.crt"
 )
 
-// These are the names of the same settings in Kafka's Java clients (KIP-768, KIP-1139). They are accepted too.
+// These keys are the names of the same settings in Kafka's Java clients (KIP-768, KIP-1139). They are accepted too.
 const (
-	kafkaTokenURL     = "sasl.oauthbearer.token.endpoint.url"
-	kafkaClientID     = "sasl.oauthbearer.client.credentials.client.id"
-	kafkaClientSecret = "sasl.oauthbearer.client.credentials.client.secret"
-	kafkaScope        = "sasl.oauthbearer.scope"
+	keyJavaTokenURL     = "sasl.oauthbearer.token.endpoint.url"
+	keyJavaClientID     = "sasl.oauthbearer.client.credentials.client.id"
+	keyJavaClientSecret = "sasl.oauthbearer.client.credentials.client.secret"
+	keyJavaScope        = "sasl.oauthbearer.scope"
 )
 
 // oauthKeys are all keys for OAUTHBEARER, except for the SASL extensions.
 var oauthKeys = []string{
 	KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthAudience, KeyOAuthCA,
-	kafkaTokenURL, kafkaClientID, kafkaClientSecret, kafkaScope,
+	keyJavaTokenURL, keyJavaClientID, keyJavaClientSecret, keyJavaScope,
 }
 
 // readOAuth reads the OAuth settings from the Secret's keys and from the options in sasl.jaas.config. It returns nil if there
@@ -34,11 +34,14 @@ var oauthKeys = []string{
 func (r *secretReader) readOAuth() *OAuth {
 	var o OAuth
 	var secret, scope string
-	o.TokenURL, _ = r.readSetting(KeyOAuthTokenURL, kafkaTokenURL, KeyOAuthTokenURL)
-	o.ClientID, _ = r.readSetting(KeyOAuthClientID, kafkaClientID, KeyOAuthClientID, "clientId")
-	secret, _ = r.readSetting(KeyOAuthSecret, kafkaClientSecret, KeyOAuthSecret, "clientSecret")
-	scope, _ = r.readSetting(KeyOAuthScope, kafkaScope, KeyOAuthScope, "scope")
-	o.Audience, _ = r.readSetting(KeyOAuthAudience, "", KeyOAuthAudience)
+	// The arguments of readSetting are the key in the Secret, the alternative key of Kafka's Java clients (if any), and then
+	// the options in sasl.jaas.config that can hold the setting. A key such as oauth.client.id is also valid as a JAAS
+	// option, so it is passed twice.
+	o.TokenURL, _ = r.readSetting(KeyOAuthTokenURL, keyJavaTokenURL, KeyOAuthTokenURL)
+	o.ClientID, _ = r.readSetting(KeyOAuthClientID, keyJavaClientID, KeyOAuthClientID, "clientId")
+	secret, _ = r.readSetting(KeyOAuthSecret, keyJavaClientSecret, KeyOAuthSecret, "clientSecret")
+	scope, _ = r.readSetting(KeyOAuthScope, keyJavaScope, KeyOAuthScope, "scope")
+	o.Audience, _ = r.readSetting(KeyOAuthAudience, noAlternativeKey, KeyOAuthAudience)
 	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.readCABundle(KeyOAuthCA)
 	// A key that begins with "oauth.sasl.extension." counts as an OAuth setting. A key that begins with Kafka's "extension_"
 	// does not: without other OAuth settings, it is ignored like any unknown key.

@@ -108,6 +108,9 @@ func (r *secretReader) textValue(key string) string {
 	return value
 }
 
+// noAlternativeKey is the kafkaKey argument of readSetting for a setting that has no second name in Kafka's clients.
+const noAlternativeKey = ""
+
 // readSetting returns a setting that can be given in several places: under key, under kafkaKey (its name in Kafka's clients, if
 // any), or as one of the options in sasl.jaas.config. sourceKey is the key that provided the value. Conflicting values are an
 // error.
@@ -123,7 +126,7 @@ func (r *secretReader) readSetting(key, kafkaKey string, options ...string) (val
 		}
 	}
 	consider(r.textValue(key), key)
-	if kafkaKey != "" {
+	if kafkaKey != noAlternativeKey {
 		consider(r.textValue(kafkaKey), kafkaKey)
 	}
 	for _, option := range options {

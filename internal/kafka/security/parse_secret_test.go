@@ -260,7 +260,7 @@ func TestErrorForAnInvalidSecretSaysWhichKeyIsWrong(t *testing.T) {
 }
 
 // A properties file can do all of this, but tenants write Secrets.
-func TestSecretCannotReferToFilesVariablesOrAWSRolesOfTheOperator(t *testing.T) {
+func TestSecretCannotUseTheFilesOrEnvironmentOfTheOperator(t *testing.T) {
 	const iam, oauth = "x.IAMLoginModule required username='a' password='b' ", "x.OAuthBearerLoginModule required clientId='a' clientSecret='b' oauth.token.endpoint.uri='https://tokens/' "
 	for _, data := range []map[string]string{
 		{"sasl.jaas.config": iam + "awsProfileName='admin';"},
@@ -284,7 +284,7 @@ func TestSecretCannotReferToFilesVariablesOrAWSRolesOfTheOperator(t *testing.T) 
 	}
 }
 
-func TestTLSSettingsWithoutACAFallBackToTheKafkaClustersCA(t *testing.T) {
+func TestClientTrustsTheClusterCAWhenNoneIsConfigured(t *testing.T) {
 	own := security.TLS{CA: []byte("own"), Certificate: []byte("certificate"), Key: "key", SkipHostName: true}
 	cluster := security.TLS{CA: []byte("cluster")}
 	login := &security.SASL{Mechanism: "PLAIN", Username: "me", Password: "it"}

@@ -52,7 +52,7 @@ func parseClientProperties(text string) (File, error) {
 	f := &propertiesReader{
 		secretReader: secretReader{keyErrors: map[string]string{}},
 		entries:      securityRelatedEntries(entries), values: values,
-		usedKeys: map[string]bool{}, usedOptions: map[string]bool{}, suspectPasswordKeys: map[string][]string{},
+		usedKeys: map[string]bool{}, usedOptions: map[string]bool{}, wrongPasswordKeysByStore: map[string][]string{},
 	}
 	if len(values) == 0 {
 		f.warn("the file has no keys, so connections are not encrypted, and there is no login")
@@ -83,6 +83,7 @@ func parseClientProperties(text string) (File, error) {
 	f.explainMisspelledKeys(saslKeys)
 	f.explainLibrdkafkaKeys()
 	f.explainStrayTextInValues()
+	// Any security key that is still unused is one that Sluice does not support, or that has no effect with these settings.
 	f.warnAboutUnusedKeys("Sluice does not use every key", securityPrefixes...)
 	if err := f.joinedErrors(); err != nil {
 		return File{}, err
@@ -92,16 +93,17 @@ func parseClientProperties(text string) (File, error) {
 
 // propertiesReader reads the keys of a properties file, and remembers which keys it has used, to warn about the unused keys.
 type propertiesReader struct {
-	// The embedded secretReader collects the errors, and holds the parsed sasl.jaas.config. Its data is not used.
+	// secretReader, the parser for Kubernetes Secrets, is embedded to reuse its error collection (recordError) and its field
+	// jaas, the parsed sasl.jaas.config. Its field data stays nil, because the settings of a file are in values.
 	secretReader
 	// entries are the key-value pairs of the file that may concern security, in the order of the file.
 	entries []entry
 	values  map[string]string
 	// lookedUpKeys lists the keys of the file whose values were looked up, in the order of the lookups.
 	lookedUpKeys []string
-	// suspectPasswordKeys has an entry for each key store or trust store that could not be opened with its password. For
+	// wrongPasswordKeysByStore has an entry for each key store or trust store that could not be opened with its password. For
 	// example, it maps ssl.truststore.location to ssl.truststore.password, whose value may be wrong.
-	suspectPasswordKeys map[string][]string
+	wrongPasswordKeysByStore map[string][]string
 	// usedKeys and usedOptions are the keys, and the options in sasl.jaas.config, that need no warning about being ignored.
 	usedKeys, usedOptions map[string]bool
 	warnings              []string

@@ -65,7 +65,8 @@ func (f *propertiesReader) readClientMechanism() string {
 		f.recordError(KeySASLMechanism, "must be one of %s", strings.Join(Mechanisms, ", "))
 	case f.jaas.module != "":
 		return moduleMechanisms[f.jaas.module][0]
-	case f.hasKey(kafkaTokenURL) || f.hasKey(KeyOAuthTokenURL):
+	// The token URL can be set under the key of Kafka's Java clients, or under the key of Strimzi's OAuth library.
+	case f.hasKey(keyJavaTokenURL) || f.hasKey(KeyOAuthTokenURL):
 		return MechanismOAuthBearer
 	default:
 		f.recordError(KeySASLMechanism, "is missing: Kafka's tools would log in with Kerberos, which Sluice does not support")
@@ -140,19 +141,21 @@ func (f *propertiesReader) readAWSIdentity(s *SASL) {
 }
 
 // overridingKeyByOption maps each option of sasl.jaas.config to the key that takes precedence over it in Kafka (KIP-1139).
-var overridingKeyByOption = map[string]string{"clientId": kafkaClientID, "clientSecret": kafkaClientSecret, "scope": kafkaScope}
+var overridingKeyByOption = map[string]string{"clientId": keyJavaClientID, "clientSecret": keyJavaClientSecret, "scope": keyJavaScope}
 
 // readClientOAuth reads the client credentials, and the trust store for the token endpoint.
 func (f *propertiesReader) readClientOAuth() *OAuth {
 	o := f.readSharedOAuthSettings()
 	if o == nil || o.ClientID == "" || o.ClientSecret == "" || !IsTokenURL(o.TokenURL) {
 		f.recordError(KeySASLMechanism, "is %s, which Sluice supports only with client credentials: set %s to a URL of the form https://host[:port]/path, "+
-			"and the options clientId and clientSecret in %s", MechanismOAuthBearer, kafkaTokenURL, KeyJAAS)
+			"and the options clientId and clientSecret in %s", MechanismOAuthBearer, keyJavaTokenURL, KeyJAAS)
 		return nil
 	}
 	// Strimzi's OAuth library uses Kafka's option names with the prefix "oauth.".
 	option := func(name string) string { return trimLikeJava(cmp.Or(f.jaasOption(name), f.jaasOption("oauth."+name))) }
-	if ca := f.readTrustedCAs(option, func(string) string { return KeyJAAS }); ca != nil {
+	// All of these options are part of sasl.jaas.config, so an error in any of them is reported under that key.
+	errorKey := func(string) string { return KeyJAAS }
+	if ca := f.readTrustedCAs(option, errorKey); ca != nil {
 		o.CA = ca
 	}
 	option("ssl.truststore.type") // only marks the option as used: the type is detected from the store's contents

@@ -179,14 +179,14 @@ func (f *propertiesReader) explainWrongFileType() string {
 		slices.ContainsFunc(f.entries, func(e entry) bool { return beginsJAAS.MatchString(e.normalizedText()) }):
 		return "this seems to be a JAAS file; give a properties file with that key, and with the entry KafkaClient in " + KeyJAAS
 	case slices.ContainsFunc(f.entries, func(e entry) bool { return e.key == "-----BEGIN" }):
-		return fmt.Sprintf("this seems to be a PEM file; give a properties file with that key, and name this file in %s or %s", trustStoreFile, keyStoreFile)
+		return fmt.Sprintf("this seems to be a PEM file; give a properties file with that key, and name this file in %s or %s", propTrustStoreFile, propKeyStoreFile)
 	}
 	return ""
 }
 
 // These keys decide which CAs the client trusts and how it authenticates.
 var (
-	tlsKeys  = []string{trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword, KeyHostNameCheck}
+	tlsKeys  = []string{propTrustStoreFile, propTrustStorePassword, propTrustStorePEM, propKeyStoreFile, propKeyStorePassword, propCertificateChain, propPrivateKey, propPrivateKeyPassword, KeyHostNameCheck}
 	saslKeys = []string{KeySASLMechanism, KeyJAAS}
 )
 
@@ -224,7 +224,7 @@ func (f *propertiesReader) explainLibrdkafkaKeys() {
 // be opened, the hint is also appended to the store's error. addToError reports whether it found an error to append to.
 func (f *propertiesReader) addToError(key, hint string) (added bool) {
 	for failedKey, message := range f.keyErrors {
-		if failedKey == key || slices.Contains(f.suspectPasswordKeys[failedKey], key) {
+		if failedKey == key || slices.Contains(f.wrongPasswordKeysByStore[failedKey], key) {
 			f.keyErrors[failedKey], added = message+"; "+hint, true
 		}
 	}
@@ -239,8 +239,8 @@ var (
 )
 
 // keysThatFailIfWrong need no warning about odd-looking values, because a wrong value for these keys causes an error anyway.
-var keysThatFailIfWrong = []string{KeyJAAS, trustStoreFile, trustStorePassword, trustStorePEM,
-	keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword}
+var keysThatFailIfWrong = []string{KeyJAAS, propTrustStoreFile, propTrustStorePassword, propTrustStorePEM,
+	propKeyStoreFile, propKeyStorePassword, propCertificateChain, propPrivateKey, propPrivateKeyPassword}
 
 // explainStrayTextInValues points out quotes, comments and other stray text that have probably become part of a value by
 // mistake.
@@ -266,6 +266,7 @@ func describeStrayText(key, value string) string {
 	case commentPattern.MatchString(original):
 		return "a comment on the same line is part of " + subject + ": move it to a line of its own"
 	case strings.ContainsFunc(original, isInvisible):
+		// The character may also come from an unintended escape: in a properties file, \f is a form feed.
 		return subject + ` has an invisible character, such as a no-break space: type it again, and write a backslash as \\`
 	case original != value && strings.HasSuffix(key, ".password"):
 		return subject + ` seems to be in UTF-8, but is read as ISO 8859-1: write other characters than those of ASCII as \uXXXX`

@@ -16,20 +16,21 @@ import (
 // This file reads the TLS settings from a Kafka client properties file: the trust store, the key store, TLS versions and cipher
 // suites. A "store" is a key store or a trust store, given either as the path of a file or as PEM text.
 
-// Keys of the TLS settings in Kafka's clients (SslConfigs). The keys ssl.truststore.type and ssl.keystore.type are not read,
-// because the type is detected from the contents. Java, too, opens a JKS or PKCS #12 file if the other type is configured.
+// These are the names of the TLS properties in Kafka's clients (SslConfigs). The properties ssl.truststore.type and
+// ssl.keystore.type are not read, because the type is detected from the contents. Java, too, opens a JKS or PKCS #12 file if
+// the other type is configured.
 const (
-	trustStoreFile      = "ssl.truststore.location"
-	trustStorePassword  = "ssl.truststore.password"
-	trustStorePEM       = "ssl.truststore.certificates"
-	keyStoreFile        = "ssl.keystore.location"
-	keyStorePassword    = "ssl.keystore.password"
-	keyStorePEM         = "ssl.keystore.certificate.chain"
-	keyStoreKey         = "ssl.keystore.key"
-	keyPassword         = "ssl.key.password"
-	keyEnabledProtocols = "ssl.enabled.protocols"
-	keySSLProtocol      = "ssl.protocol"
-	keyCipherSuites     = "ssl.cipher.suites"
+	propTrustStoreFile     = "ssl.truststore.location"
+	propTrustStorePassword = "ssl.truststore.password"
+	propTrustStorePEM      = "ssl.truststore.certificates"
+	propKeyStoreFile       = "ssl.keystore.location"
+	propKeyStorePassword   = "ssl.keystore.password"
+	propCertificateChain   = "ssl.keystore.certificate.chain"
+	propPrivateKey         = "ssl.keystore.key"
+	propPrivateKeyPassword = "ssl.key.password"
+	propEnabledProtocols   = "ssl.enabled.protocols"
+	propSSLProtocol        = "ssl.protocol"
+	propCipherSuites       = "ssl.cipher.suites"
 )
 
 func (f *propertiesReader) readClientTLS() *TLS {
@@ -49,9 +50,9 @@ func (f *propertiesReader) readClientTLS() *TLS {
 // sasl.jaas.config. The caller therefore passes two functions: lookUp returns the value of a setting, and errorKey returns the
 // key under which to report an error in that setting.
 func (f *propertiesReader) readTrustedCAs(lookUp, errorKey func(key string) string) []byte {
-	source := storeSource{key: errorKey(trustStoreFile), path: lookUp(trustStoreFile)}
+	source := storeSource{property: errorKey(propTrustStoreFile), path: lookUp(propTrustStoreFile)}
 	if source.path == "" {
-		if source.key, source.text = errorKey(trustStorePEM), lookUp(trustStorePEM); source.text == "" {
+		if source.property, source.text = errorKey(propTrustStorePEM), lookUp(propTrustStorePEM); source.text == "" {
 			return nil
 		}
 	}
@@ -59,28 +60,30 @@ func (f *propertiesReader) readTrustedCAs(lookUp, errorKey func(key string) stri
 	var unreadableCount int
 	raw, err := source.read()
 	if err == nil {
-		bundle, unreadableCount, err = readTrustStore(raw, Secret(lookUp(trustStorePassword)))
+		bundle, unreadableCount, err = readTrustStore(raw, Secret(lookUp(propTrustStorePassword)))
 	}
 	if err != nil {
-		f.recordStoreError(source, withPasswordHint(err, trustStorePassword), trustStorePassword)
+		f.recordStoreError(source, withPasswordHint(err, propTrustStorePassword), propTrustStorePassword)
 	}
 	if unreadableCount > 0 {
-		f.warn("key %q: Sluice does not trust %s that it cannot read", source.key, words.Count(unreadableCount, "certificate"))
+		f.warn("key %q: Sluice does not trust %s that it cannot read", source.property, words.Count(unreadableCount, "certificate"))
 	}
 	return bundle
 }
 
-// recordStoreError records the error of a key store or trust store. passwordKeys are the keys that hold the store's passwords.
+// recordStoreError records the error of a key store or trust store. passwordKeys are the properties that hold the store's
+// passwords. If a password was wrong, they are remembered, so that hints about their values, such as stray quotes, can be
+// added to this error later.
 func (f *propertiesReader) recordStoreError(source storeSource, err error, passwordKeys ...string) {
-	f.recordError(source.key, "%s", source.describeError(err))
+	f.recordError(source.property, "%s", source.describeError(err))
 	if errors.Is(err, tlskeys.ErrPassword) {
-		f.suspectPasswordKeys[source.key] = passwordKeys
+		f.wrongPasswordKeysByStore[source.property] = passwordKeys
 	}
 }
 
-// storeSource says where a key store or trust store comes from. key is the property that configures it, and the property's
+// storeSource says where a key store or trust store comes from. property names the setting that configures the store, whose
 // value is either the path of a file or PEM text.
-type storeSource struct{ key, path, text string }
+type storeSource struct{ property, path, text string }
 
 func (s storeSource) read() ([]byte, error) {
 	if s.path == "" {
@@ -89,7 +92,8 @@ func (s storeSource) read() ([]byte, error) {
 	return readFile(s.path)
 }
 
-// describeError returns the error message for a store. The message is printed after the name of the store's key.
+// describeError returns the error message for a store. The message is printed after the name of the store's property, as in:
+// key "ssl.truststore.location" names a store, but ca.p12 cannot be opened with the given password.
 func (s storeSource) describeError(err error) string {
 	switch {
 	case s.path != "":
@@ -97,7 +101,7 @@ func (s storeSource) describeError(err error) string {
 	case errors.Is(err, tlskeys.ErrFormat):
 		return "must be in PEM form, from BEGIN to END: end each line but the last with a backslash"
 	case errors.Is(err, errNoPrivateKey):
-		return fmt.Sprintf("must be a private key in PEM form, and %s its certificates", keyStorePEM)
+		return fmt.Sprintf("must be a private key in PEM form, and %s its certificates", propCertificateChain)
 	}
 	return err.Error()
 }
@@ -112,9 +116,9 @@ func withPasswordHint(err error, key string) error {
 
 // readClientKeys returns the client certificates and private keys of the key store, or nil if no key store is configured.
 func (f *propertiesReader) readClientKeys() []ClientKey {
-	source := storeSource{key: keyStoreFile, path: f.value(keyStoreFile)}
+	source := storeSource{property: propKeyStoreFile, path: f.value(propKeyStoreFile)}
 	if source.path == "" {
-		if source.key, source.text = keyStoreKey, f.value(keyStorePEM)+f.value(keyStoreKey); source.text == "" {
+		if source.property, source.text = propPrivateKey, f.value(propCertificateChain)+f.value(propPrivateKey); source.text == "" {
 			return nil
 		}
 	}
@@ -125,11 +129,11 @@ func (f *propertiesReader) readClientKeys() []ClientKey {
 	}
 	switch {
 	case errors.Is(err, errNoPrivateKey) && source.path != "": // such as a trust store that is also configured as the key store
-		f.warn("key %q %s, so Sluice connects without a client certificate", source.key, source.describeError(err))
+		f.warn("key %q %s, so Sluice connects without a client certificate", source.property, source.describeError(err))
 	case err != nil:
-		f.recordStoreError(source, err, keyStorePassword, keyPassword)
+		f.recordStoreError(source, err, propKeyStorePassword, propPrivateKeyPassword)
 	case len(keys) > 1:
-		f.warn("key %q names a store with %d keys: Sluice uses the first whose CA the broker accepts, and Kafka's tools may choose another", source.key, len(keys))
+		f.warn("key %q names a store with %d keys: Sluice uses the first whose CA the broker accepts, and Kafka's tools may choose another", source.property, len(keys))
 	}
 	return keys
 }
@@ -137,10 +141,10 @@ func (f *propertiesReader) readClientKeys() []ClientKey {
 // openKeyStore returns the usable private keys of a key store, with their certificates. Keys whose certificate has expired come
 // last.
 func (f *propertiesReader) openKeyStore(raw []byte) ([]ClientKey, error) {
-	storePassword, entryPassword := f.value(keyStorePassword), f.value(keyPassword)
+	storePassword, entryPassword := f.value(propKeyStorePassword), f.value(propPrivateKeyPassword)
 	store, err := tlskeys.OpenStore(raw, storePassword)
 	if err != nil {
-		return nil, withPasswordHint(err, keyStorePassword)
+		return nil, withPasswordHint(err, propKeyStorePassword)
 	}
 	var valid, expired []ClientKey
 	noUsableKeyErr := errNoPrivateKey
@@ -173,7 +177,8 @@ func decryptClientKey(entry tlskeys.Key, entryPassword, storePassword string) (C
 		}
 	}
 	if errors.Is(err, tlskeys.ErrPassword) {
-		err = withPasswordHint(fmt.Errorf("has a key that %w", err), keyPassword)
+		// The user reads: "... has a private key that cannot be opened with the given password: check ssl.key.password".
+		err = withPasswordHint(fmt.Errorf("has a key that %w", err), propPrivateKeyPassword)
 	}
 	return ClientKey{Certificate: certificates, Key: Secret(key)}, err
 }
@@ -181,26 +186,26 @@ func decryptClientKey(entry tlskeys.Key, entryPassword, storePassword string) (C
 // applyVersionsAndCipherSuites applies the file's TLS versions and cipher suites, and warns about restrictions that Go cannot
 // apply.
 func (f *propertiesReader) applyVersionsAndCipherSuites(t *TLS) {
-	f.usedKeys[keySSLProtocol] = true // ignored silently: it only caps the TLS version, and a newer one is no weaker
-	if versions := splitList(f.value(keyEnabledProtocols)); len(versions) > 0 && !slices.Contains(versions, "TLSv1.2") {
+	f.usedKeys[propSSLProtocol] = true // ignored silently: it only caps the TLS version, and a newer one is no weaker
+	if versions := splitList(f.value(propEnabledProtocols)); len(versions) > 0 && !slices.Contains(versions, "TLSv1.2") {
 		if t.OnlyTLS13 = slices.Contains(versions, "TLSv1.3"); !t.OnlyTLS13 {
-			f.warn("key %q is ignored: Sluice uses only TLS 1.2 and 1.3", keyEnabledProtocols)
+			f.warn("key %q is ignored: Sluice uses only TLS 1.2 and 1.3", propEnabledProtocols)
 		}
 	}
-	names := splitList(f.value(keyCipherSuites))
+	names := splitList(f.value(propCipherSuites))
 	if len(names) == 0 {
 		return
 	}
 	var tls13Count int
 	t.CipherSuites, tls13Count = lookUpCipherSuites(names)
 	if len(t.CipherSuites) == 0 && tls13Count == 0 {
-		f.warn("key %q is ignored: Sluice has none of these cipher suites, and uses its own", keyCipherSuites)
+		f.warn("key %q is ignored: Sluice has none of these cipher suites, and uses its own", propCipherSuites)
 		return
 	}
 	// If the only usable suites in the list belong to TLS 1.3, TLS 1.2 is ruled out.
 	t.OnlyTLS13 = t.OnlyTLS13 || len(t.CipherSuites) == 0
 	if tls13Count < goTLS13SuiteCount {
-		f.warn("key %q only restricts TLS 1.2: with TLS 1.3, Sluice offers AES-GCM with 128 and 256 bits, and ChaCha20", keyCipherSuites)
+		f.warn("key %q only restricts TLS 1.2: with TLS 1.3, Sluice offers AES-GCM with 128 and 256 bits, and ChaCha20", propCipherSuites)
 	}
 }
 

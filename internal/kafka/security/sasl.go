@@ -18,8 +18,9 @@ const (
 func (r *secretReader) readSASL() *SASL {
 	s := SASL{}
 	var usernameKey, passwordKey, password string
-	s.Username, usernameKey = r.readSetting(KeyUsername, "", "username")
-	password, passwordKey = r.readSetting(KeyPassword, "", "password")
+	// Each credential comes from a key of the Secret, or from the option in sasl.jaas.config that the last argument names.
+	s.Username, usernameKey = r.readSetting(KeyUsername, noAlternativeKey, "username")
+	password, passwordKey = r.readSetting(KeyPassword, noAlternativeKey, "password")
 	s.Password = Secret(password)
 	oauth := r.readOAuth()
 	s.Mechanism = r.readMechanism(oauth != nil, s.Username != "" || s.Password != "")

@@ -32,14 +32,14 @@ func newAWSMechanism(s security.SASL, timeout time.Duration) (Mechanism, error) 
 		return nil, fmt.Errorf("%s needs both an access key and a secret key, or neither to use an IAM role", s.Mechanism)
 	}
 	if !s.UsesProcessIdentity() {
-		return classifyingMechanism{Mechanism: msk.Auth{AccessKey: s.Username, SecretKey: string(s.Password)}.AsManagedStreamingIAMMechanism(),
+		return errorWrappingMechanism{Mechanism: msk.Auth{AccessKey: s.Username, SecretKey: string(s.Password)}.AsManagedStreamingIAMMechanism(),
 			description: s.String()}, nil
 	}
 	chain, err := newAWSCredentialsProvider(s, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("reading the AWS configuration: %w; check the variables that begin with AWS_, and the files that they name", err)
 	}
-	return classifyingMechanism{description: s.String(), Mechanism: msk.ManagedStreamingIAM(func(ctx context.Context) (msk.Auth, error) {
+	return errorWrappingMechanism{description: s.String(), Mechanism: msk.ManagedStreamingIAM(func(ctx context.Context) (msk.Auth, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		keys, err := chain.Retrieve(ctx)
@@ -102,7 +102,8 @@ func classifyAWSError(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return ErrClosed
 	}
-	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // not wrapped: it quotes output that may be secret
+	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok {
+		// Leave the SDK's error out of the message, because it quotes the output of the process, which may be secret.
 		return errors.New(operation + ": the credential_process of the profile failed: run it yourself to see why")
 	}
 	if apiErr, ok := errors.AsType[smithy.APIError](err); ok {

@@ -165,7 +165,7 @@ func TestHangingAWSRequestDoesNotBlockLaterAuthentication(t *testing.T) {
 }
 
 // A status with the error must not change with each attempt.
-func TestErrorMessageIsTheSameEachTimeAWSDeniesARole(t *testing.T) {
+func TestAWSAccessDeniedErrorHasTheSameTextOnEveryAttempt(t *testing.T) {
 	startIssuer(t, "IRSA")
 	t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", fileWith(t, "forged"))
 	_, first := signer(t.Context(), iam(t, security.SASL{}, time.Minute))

@@ -22,8 +22,8 @@ var (
 	ErrForeignAddress = errors.New("not an address of this cluster")
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = errors.New("kafka is unreachable")
-	// ErrNotAnswered means that Kafka's response lacks some of the requested data, or was refused for its size. Callers must
-	// treat the missing data as unknown.
+	// ErrNotAnswered means that Kafka's response is unusable: either it lacks some of the requested data, or Sluice has
+	// discarded it as implausibly large. Callers must treat the requested data as unknown.
 	ErrNotAnswered = errors.New("kafka's answer is incomplete")
 	// ErrClosed means that the client was closed.
 	ErrClosed = errors.New("the kafka client is closed")

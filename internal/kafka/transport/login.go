@@ -19,8 +19,9 @@ import (
 // Mechanism is a franz-go SASL mechanism that can be told about failed authentication.
 type Mechanism interface {
 	sasl.Mechanism
-	// Refused tells the mechanism that a broker has refused its credentials. The mechanism cannot always detect that itself:
-	// Redpanda and Strimzi's OAuth library return SASL_AUTHENTICATION_FAILED without first sending a SASL challenge.
+	// Refused is a notification: the client calls it after a broker has refused the credentials, so that the mechanism can
+	// replace a cached token. The mechanism cannot always detect that itself: Redpanda and Strimzi's OAuth library return
+	// SASL_AUTHENTICATION_FAILED without first sending a SASL challenge.
 	Refused()
 }
 
@@ -36,7 +37,7 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 		if err != nil {
 			return nil, err
 		}
-		return classifyingMechanism{Mechanism: oauth.Oauth(tokens.fetchToken),
+		return errorWrappingMechanism{Mechanism: oauth.Oauth(tokens.fetchToken),
 			description: s.String(), onRefused: tokens.markRefused}, nil
 	case security.MechanismAWSMSKIAM:
 		return newAWSMechanism(s, timeout)
@@ -45,7 +46,7 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 		return nil, fmt.Errorf("%s needs a user name and a password", cmp.Or(s.Mechanism, "a login"))
 	}
 	auth := scram.Auth{User: s.Username, Pass: string(s.Password), IsToken: s.DelegationToken}
-	l := classifyingMechanism{description: s.String()}
+	l := errorWrappingMechanism{description: s.String()}
 	switch s.Mechanism {
 	case security.MechanismPlain:
 		l.Mechanism = plain.Auth{User: s.Username, Pass: string(s.Password)}.AsMechanism()
@@ -59,8 +60,8 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	return l, nil
 }
 
-// classifyingMechanism wraps a SASL mechanism so that its errors match ErrAuthentication or another error in errors.go.
-type classifyingMechanism struct {
+// errorWrappingMechanism wraps a SASL mechanism so that its errors match ErrAuthentication or another error in errors.go.
+type errorWrappingMechanism struct {
 	sasl.Mechanism
 	// description names the mechanism and the user, for error messages.
 	description string
@@ -69,37 +70,37 @@ type classifyingMechanism struct {
 }
 
 // Refused implements Mechanism.
-func (l classifyingMechanism) Refused() {
+func (l errorWrappingMechanism) Refused() {
 	if l.onRefused != nil {
 		l.onRefused()
 	}
 }
 
 // Authenticate implements sasl.Mechanism.
-func (l classifyingMechanism) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
+func (l errorWrappingMechanism) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
 	session, initialMessage, err := l.Mechanism.Authenticate(ctx, host)
 	if err != nil {
 		return nil, nil, l.classifyError(err)
 	}
-	return classifyingSession{Session: session, mechanism: l}, initialMessage, nil
+	return errorWrappingSession{Session: session, mechanism: l}, initialMessage, nil
 }
 
 // classifyError wraps err in ErrAuthentication, unless err already wraps ErrClosed or one of the connection errors.
-func (l classifyingMechanism) classifyError(err error) error {
+func (l errorWrappingMechanism) classifyError(err error) error {
 	if NotConnected(err) || errors.Is(err, ErrClosed) {
 		return err
 	}
 	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.description, err)
 }
 
-// classifyingSession wraps one SASL exchange with a broker, and classifies its errors.
-type classifyingSession struct {
+// errorWrappingSession wraps one SASL exchange with a broker, and classifies its errors.
+type errorWrappingSession struct {
 	sasl.Session
-	mechanism classifyingMechanism
+	mechanism errorWrappingMechanism
 }
 
 // Challenge implements sasl.Session.
-func (s classifyingSession) Challenge(challenge []byte) (bool, []byte, error) {
+func (s errorWrappingSession) Challenge(challenge []byte) (bool, []byte, error) {
 	done, response, err := s.Session.Challenge(challenge)
 	if err != nil {
 		err = s.mechanism.classifyError(err)
