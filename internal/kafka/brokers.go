@@ -125,7 +125,7 @@ func (c *Client) ClusterID(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("read the cluster's ID: %w", err)
 	}
 	if resp.ClusterID == nil || *resp.ClusterID == "" {
-		return "", fmt.Errorf("read the cluster's ID: %w: ask brokers of Kafka 0.10.1 or newer", ErrNotAnswered)
+		return "", fmt.Errorf("read the cluster's ID: %w: the response has no ID: connect to brokers that run Kafka 0.10.1 or newer", ErrNotAnswered)
 	}
 	checkAddress := c.newAddressCheck(ctx)
 	for _, b := range resp.Brokers {
@@ -152,7 +152,7 @@ func (c *Client) newAddressCheck(ctx context.Context) func(broker int32, host st
 			return nil
 		}
 		if err := c.allowedHosts.Check(ctx, host); err != nil {
-			return fmt.Errorf("read where broker %d is: %w", broker, &transport.AddressError{Address: net.JoinHostPort(host, strconv.Itoa(int(port))), Reason: err})
+			return fmt.Errorf("check the address of broker %d: %w", broker, &transport.AddressError{Address: net.JoinHostPort(host, strconv.Itoa(int(port))), Reason: err})
 		}
 		checked[name] = struct{}{}
 		return nil

@@ -100,7 +100,7 @@ func contextEndError(ctx context.Context, previousErr error) error {
 		if errors.Is(previousErr, cause) {
 			return previousErr
 		}
-		return fmt.Errorf("%w, the last attempt with: %w", cause, previousErr)
+		return fmt.Errorf("%w; the last attempt failed with: %w", cause, previousErr)
 	}
 	return cause
 }

@@ -59,7 +59,7 @@ var (
 	ErrThrottled = errors.New("throttled by a quota")
 	// ErrNotController is NOT_CONTROLLER: the request reached a node that is not the active controller, usually during a
 	// controller failover.
-	ErrNotController = errors.New("the active controller is moving")
+	ErrNotController = errors.New("a controller failover is in progress")
 
 	// ErrThrottledReplicasFull means that a topic's list of throttled replicas has no room
 	// for more entries.

@@ -28,7 +28,7 @@ func newAPIVersionsRequest() *kmsg.ApiVersionsRequest {
 // response when it connected, but that response may be outdated. A cluster with ZooKeeper has no finalized features, which is
 // an error without Config.AllowKafka3.
 func (c *Client) Features(ctx context.Context) (observed.Features, error) {
-	op := operation{verb: "read", requiredACL: "nothing that Kafka could refuse"} // ApiVersions requires no ACL
+	op := operation{verb: "read", requiredACL: "no ACL for this request"}
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()
 	resp, err := newAPIVersionsRequest().RequestWith(ctx, c.anyBrokerSender())
@@ -73,7 +73,7 @@ func (c *Client) UpdateMetadataVersion(ctx context.Context, version string) erro
 	subject := "the metadata version to " + version
 	level, known := configdef.MetadataLevel(version)
 	if !known {
-		return fmt.Errorf("raise %s: %w: the versions known here end with Kafka %s", subject, ErrInvalidUpdateVersion, configdef.Latest())
+		return fmt.Errorf("raise %s: %w: this Sluice release knows metadata versions only up to Kafka %s", subject, ErrInvalidUpdateVersion, configdef.Latest())
 	}
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()

@@ -19,7 +19,7 @@ var (
 	ErrType = errors.New("the value has the wrong type for the option")
 	// ErrNoNumber is the ErrType for a numeric config whose value cannot be parsed as a number at all, such as "7d" or an
 	// integer of more than 64 bits. An integer that is only too large for an INT or SHORT config is a plain ErrType.
-	ErrNoNumber = fmt.Errorf("%w: it is not a number of this kind", ErrType)
+	ErrNoNumber = fmt.Errorf("%w: it is not a number, or the number is too large to parse", ErrType)
 	// ErrRange marks a value of the right type that the config does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )

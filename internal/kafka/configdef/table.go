@@ -85,7 +85,7 @@ func parseTable(data []byte) (indexedTable, error) {
 		releaseBits[r.Kafka] = 1 << i
 		minor, _, ok := splitVersion(r.Kafka)
 		if !ok || len(r.MetadataVersions) == 0 || r.OldestLevel < 1 {
-			return indexedTable{}, fmt.Errorf("the table of kafka's options has an invalid release %q: it needs a version, its metadata versions, and the level of the oldest", r.Kafka)
+			return indexedTable{}, fmt.Errorf("the table of kafka's options has an invalid release %q: it needs a version, its metadata versions, and the feature level of its oldest metadata version", r.Kafka)
 		}
 		t.minorVersions = append(t.minorVersions, minor)
 	}

@@ -75,10 +75,10 @@ func (k ClientKey) KeyPair() (*tls.Certificate, error) {
 		return nil, errors.New("the key is encrypted with a password, which cannot be used; store it without one")
 	}
 	if _, err := Certificates(k.Certificate); err != nil {
-		return nil, errors.New("the certificate is not one in PEM form")
+		return nil, errors.New("the certificate is not one in PEM form") // the data holds no readable PEM certificate
 	}
 	if block, _ := pem.Decode([]byte(k.Key)); block == nil {
-		return nil, errors.New("the key is not one in PEM form")
+		return nil, errors.New("the key is not in PEM form")
 	}
 	return nil, errors.New("the key cannot be read, or it is not that of the certificate")
 }

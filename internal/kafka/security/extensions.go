@@ -40,11 +40,12 @@ func (r *secretReader) readExtensions() map[string]string {
 	addExtension := func(name, value, source string) {
 		switch {
 		case !validExtensionName.MatchString(name) || name == "auth":
-			r.recordError(source, "has an invalid name of a SASL extension: use only the letters A to Z and a to z, and not auth, which carries the token")
+			r.recordError(source, `has an invalid name of a SASL extension: use only the letters A to Z and a to z; the name "auth" is reserved for the token`)
 		case !validExtensionValue.MatchString(value):
 			r.recordError(source, "has an invalid value of a SASL extension: use at least one character, and only printable ones of ASCII")
 		case sourceKeys[name] != "" && extensions[name] != value:
-			r.recordError(source, "has another value for a SASL extension than %s", sourceKeys[name])
+			// recordError puts the name of the key in front of the message.
+			r.recordError(source, "and key %s set the same SASL extension to different values", sourceKeys[name])
 		case extensions == nil:
 			extensions, sourceKeys[name] = map[string]string{name: value}, source
 		default:

@@ -47,7 +47,7 @@ func KeyStore(raw []byte, password Secret) (certificates, key []byte, err error)
 	case len(store.Keys) == 0:
 		return nil, nil, errNoPrivateKey
 	case len(store.Keys) > 1:
-		return nil, nil, errors.New("has several private keys: use a store with only that of the client")
+		return nil, nil, errors.New("has several private keys: use a store with only the client's key")
 	}
 	return store.Keys[0].PEM(string(password))
 }

@@ -186,7 +186,7 @@ func TestErrorForAnInvalidSecretSaysWhichKeyIsWrong(t *testing.T) {
 		"a key without its certificate":    {data: map[string]string{"user.key": key}, want: map[string]string{"user.crt": "missing"}},
 		"a key of another certificate":     {data: map[string]string{"user.crt": certificate, "user.key": other}, want: map[string]string{"user.key": "not that of the certificate"}},
 		"a certificate that is none":       {data: map[string]string{"tls.crt": "no-PEM", "tls.key": key}, want: map[string]string{"tls.key": "the certificate is not one"}},
-		"a key that is none":               {data: map[string]string{"tls.crt": certificate, "tls.key": "no-PEM"}, want: map[string]string{"tls.key": "the key is not one"}},
+		"a key that is none":               {data: map[string]string{"tls.crt": certificate, "tls.key": "no-PEM"}, want: map[string]string{"tls.key": "the key is not in PEM form"}},
 		"a key with a password":            {data: map[string]string{"tls.crt": certificate, "tls.key": "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"}, want: map[string]string{"tls.key": "encrypted with a password"}},
 		"two client certificates":          {data: map[string]string{"tls.crt": certificate, "tls.key": key, "user.crt": certificate, "user.key": key}, want: map[string]string{"user.crt": "second"}},
 		"a certificate that is broken":     {data: map[string]string{"broker-ca.crt": ca + "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"}, want: map[string]string{"broker-ca.crt": "number 2"}},
@@ -216,15 +216,15 @@ func TestErrorForAnInvalidSecretSaysWhichKeyIsWrong(t *testing.T) {
 				"oauth.token.endpoint.uri": "https://host/", "oauth.sasl.extension.pool": "v-1",
 				"sasl.jaas.config": `x.OAuthBearerLoginModule required clientId="c-1" clientSecret="s-1" extension_pool="v-2";`,
 			},
-			want: map[string]string{"sasl.jaas.config": "another value for a SASL extension than oauth.sasl.extension.pool"},
+			want: map[string]string{"sasl.jaas.config": "key oauth.sasl.extension.pool set the same SASL extension to different values"},
 		},
 		"an extension of another mechanism": {
 			data: map[string]string{"sasl.mechanism": "PLAIN", "username": "u-1", "password": "p-1", "oauth.sasl.extension.pool": "v-1"},
-			want: map[string]string{"sasl.mechanism": "keys of OAuth"},
+			want: map[string]string{"sasl.mechanism": "has OAuth settings"},
 		},
 		"a login that the protocol lacks": {
 			data: map[string]string{"security.protocol": "SSL", "username": "u-1", "password": "p-1", "sasl.mechanism": "PLAIN"},
-			want: map[string]string{"security.protocol": "no login"},
+			want: map[string]string{"security.protocol": "without SASL"},
 		},
 		"certificates that the protocol lacks": {
 			data: map[string]string{"security.protocol": "PLAINTEXT", "broker-ca.crt": ca}, want: map[string]string{"security.protocol": "not encrypted"},

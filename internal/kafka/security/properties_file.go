@@ -127,7 +127,7 @@ func (f *propertiesReader) value(key string) string {
 	}
 	f.usedKeys[key] = true
 	if restoreUTF8(f.values[key]) != f.values[key] {
-		f.warn(`key %s seems to be in UTF-8, but is read as ISO 8859-1, as Kafka's tools do: write other characters than those of ASCII as \uXXXX`, formatKey(key))
+		f.warn(`key %s seems to be in UTF-8, but is read as ISO 8859-1, as Kafka's tools do: write non-ASCII characters as \uXXXX`, formatKey(key))
 	}
 	if f.values[key] != "" && trimLikeJava(f.values[key]) == "" && key != KeyHostNameCheck {
 		f.recordError(key, "has only escaped blanks: remove them")

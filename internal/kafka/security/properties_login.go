@@ -100,7 +100,7 @@ func (f *propertiesReader) warnAboutUnusedOptions() {
 		}
 	}
 	if len(ignored) > 0 {
-		f.warn("Sluice does not use every option in %s; ignored: %s", KeyJAAS, words.List(ignored, maxNamedKeys))
+		f.warn("%s has options that Sluice does not use; ignored: %s", KeyJAAS, words.List(ignored, maxNamedKeys))
 	}
 }
 
@@ -111,7 +111,7 @@ func (f *propertiesReader) readUserAndPassword(s *SASL) {
 	}
 	switch {
 	case f.jaas.module == "":
-		f.recordError(KeyJAAS, "is missing: %s needs it. If the login is in a JAAS file of Java (java.security.auth.login.config), copy its entry KafkaClient to this key", s.Mechanism)
+		f.recordError(KeyJAAS, "is missing: %s needs it. If the credentials are in a JAAS file (java.security.auth.login.config), copy the contents of its KafkaClient section to this key", s.Mechanism)
 	case s.Username == "" || s.Password == "":
 		f.recordError(KeyJAAS, "needs the options username and password for %s", s.Mechanism)
 	}

@@ -177,9 +177,9 @@ func (f *propertiesReader) explainWrongFileType() string {
 		return ""
 	case !f.hasKey(KeyJAAS) &&
 		slices.ContainsFunc(f.entries, func(e entry) bool { return beginsJAAS.MatchString(e.normalizedText()) }):
-		return "this seems to be a JAAS file; give a properties file with that key, and with the entry KafkaClient in " + KeyJAAS
+		return "this seems to be a JAAS file; give a properties file that sets security.protocol, and copy the contents of the KafkaClient section to " + KeyJAAS
 	case slices.ContainsFunc(f.entries, func(e entry) bool { return e.key == "-----BEGIN" }):
-		return fmt.Sprintf("this seems to be a PEM file; give a properties file with that key, and name this file in %s or %s", propTrustStoreFile, propKeyStoreFile)
+		return fmt.Sprintf("this seems to be a PEM file; give a properties file that sets security.protocol, and name this file in %s or %s", propTrustStoreFile, propKeyStoreFile)
 	}
 	return ""
 }
@@ -267,9 +267,9 @@ func describeStrayText(key, value string) string {
 		return "a comment on the same line is part of " + subject + ": move it to a line of its own"
 	case strings.ContainsFunc(original, isInvisible):
 		// The character may also come from an unintended escape: in a properties file, \f is a form feed.
-		return subject + ` has an invisible character, such as a no-break space: type it again, and write a backslash as \\`
+		return subject + ` has an invisible character, such as a no-break space: type it again; if it has a backslash, write \\, because a single one starts an escape`
 	case original != value && strings.HasSuffix(key, ".password"):
-		return subject + ` seems to be in UTF-8, but is read as ISO 8859-1: write other characters than those of ASCII as \uXXXX`
+		return subject + ` seems to be in UTF-8, but is read as ISO 8859-1: write non-ASCII characters as \uXXXX`
 	case (key == KeySecurityProtocol || key == KeySASLMechanism) && strings.TrimRight(original, ",;") != original:
 		return "the comma or semicolon at the end is part of " + subject + ": remove it"
 	}
@@ -303,7 +303,7 @@ const maxPrintedPathLength = 255
 // formatStorePath returns the path of a key store or trust store for a message, without any part that may be secret.
 func formatStorePath(path string) string {
 	if path = textAfterPath.ReplaceAllString(restoreUTF8(path), "$1…"); len(path) > maxPrintedPathLength {
-		return "the path of more than " + words.Count(maxPrintedPathLength, "character")
+		return "the path (not shown, because it has more than " + words.Count(maxPrintedPathLength, "character") + ")"
 	}
 	return words.Printable(path)
 }

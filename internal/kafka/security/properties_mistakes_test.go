@@ -122,7 +122,7 @@ func TestErrorForAPropertiesFilePointsOutTheTypo(t *testing.T) {
 		"a comment on a path":        {trustFile + stores + "trust.jks # opens with tell-nobody", comment},
 		"a path that is continued":   {trustFile + "/a \\\nssl.truststore.password=tell-nobody", "/a ssl.truststore.password=… cannot be read"},
 		"a key in place of its path": {overTLS + `ssl.keystore.location=-----BEGIN PRIVATE KEY-----\ntell-nobody`, "-----BEGIN… cannot be read"},
-		"Base64 in place of a path":  {trustFile + strings.Repeat("tell-nobody/", 50), "the path of more than 255 characters"},
+		"Base64 in place of a path":  {trustFile + strings.Repeat("tell-nobody/", 50), "not shown, because it has more than 255 characters"},
 		"a quoted password":          {overTLS + store("key", "both.p12", `"tell-nobody"`), quotes + `"ssl.keystore.password"`},
 		"a comment on a password":    {overTLS + store("trust", "trust.jks", "tell-nobody # old"), comment + `"ssl.truststore.password"`},
 		"a password with a prefix":   {overTLS + store("key", "both.jks", "letmein") + "admin.ssl.key.password=tell-nobody", "line 4 seems to set ssl.key.password"},

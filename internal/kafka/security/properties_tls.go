@@ -101,7 +101,7 @@ func (s storeSource) describeError(err error) string {
 	case errors.Is(err, tlskeys.ErrFormat):
 		return "must be in PEM form, from BEGIN to END: end each line but the last with a backslash"
 	case errors.Is(err, errNoPrivateKey):
-		return fmt.Sprintf("must be a private key in PEM form, and %s its certificates", propCertificateChain)
+		return fmt.Sprintf("must be a private key in PEM form, and %s must contain its certificates", propCertificateChain)
 	}
 	return err.Error()
 }
@@ -133,7 +133,7 @@ func (f *propertiesReader) readClientKeys() []ClientKey {
 	case err != nil:
 		f.recordStoreError(source, err, propKeyStorePassword, propPrivateKeyPassword)
 	case len(keys) > 1:
-		f.warn("key %q names a store with %d keys: Sluice uses the first whose CA the broker accepts, and Kafka's tools may choose another", source.property, len(keys))
+		f.warn("key %q names a store with %d private keys: Sluice uses the first whose CA the broker accepts, and Kafka's tools may choose another", source.property, len(keys))
 	}
 	return keys
 }
@@ -178,7 +178,7 @@ func decryptClientKey(entry tlskeys.Key, entryPassword, storePassword string) (C
 	}
 	if errors.Is(err, tlskeys.ErrPassword) {
 		// The user reads: "... has a private key that cannot be opened with the given password: check ssl.key.password".
-		err = withPasswordHint(fmt.Errorf("has a key that %w", err), propPrivateKeyPassword)
+		err = withPasswordHint(fmt.Errorf("has a private key that %w", err), propPrivateKeyPassword)
 	}
 	return ClientKey{Certificate: certificates, Key: Secret(key)}, err
 }

@@ -37,7 +37,7 @@ func (r *secretReader) readSASL() *SASL {
 		}
 	}
 	if oauth != nil {
-		r.recordError(KeySASLMechanism, "is not %s, but there are keys of OAuth", MechanismOAuthBearer)
+		r.recordError(KeySASLMechanism, "is not %s, but the Secret has OAuth settings: remove them, or change the mechanism", MechanismOAuthBearer)
 	}
 	if s.Username == "" {
 		r.recordError(usernameKey, "is missing: the user to log in as with %s", s.Mechanism)
@@ -72,7 +72,7 @@ func (r *secretReader) readMechanism(hasOAuthSettings, hasUserOrPassword bool) s
 		return ""
 	}
 	if len(jaasMechanisms) > 0 && !slices.Contains(jaasMechanisms, Mechanisms[i]) {
-		r.recordError(KeyJAAS, "has the login module of another mechanism than %s", KeySASLMechanism)
+		r.recordError(KeyJAAS, "has a login module for another mechanism than the one that is set in %s", KeySASLMechanism)
 	}
 	return Mechanisms[i]
 }

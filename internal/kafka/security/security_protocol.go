@@ -39,7 +39,7 @@ func (r *secretReader) applySecurityProtocol(config *Config) {
 	case protocol.usesSASL && config.SASL == nil && r.keyErrors[KeySASLMechanism] == "" && r.keyErrors[KeyJAAS] == "":
 		r.recordError(KeySASLMechanism, "is missing: %s requires a login", KeySecurityProtocol)
 	case !protocol.usesSASL && config.SASL != nil:
-		r.recordError(KeySecurityProtocol, "has no login, but other keys configure one; use a protocol that begins with SASL_")
+		r.recordError(KeySecurityProtocol, "selects a protocol without SASL, but other keys configure a SASL login; use a protocol that begins with SASL_")
 	}
 	config.TLS = r.tlsForProtocol(config.TLS, protocol.usesTLS)
 }
@@ -56,7 +56,7 @@ func (r *secretReader) tlsForProtocol(settings *TLS, usesTLS bool) *TLS {
 	case usesTLS:
 		return settings
 	case settings != nil && (len(settings.CA) > 0 || len(settings.Certificate) > 0):
-		r.recordError(KeySecurityProtocol, "is not encrypted, but there are certificates")
+		r.recordError(KeySecurityProtocol, "selects a protocol that is not encrypted, but the Secret has certificates: use SSL or SASL_SSL, or remove them")
 	}
 	// Without TLS, Kafka's own clients also ignore the setting for host name verification.
 	return nil

@@ -85,7 +85,8 @@ func (p *parsedTLS) setClientCertificates(keys []security.ClientKey) error {
 		// broker could then not report what is wrong with the certificate.
 		return pairs[max(acceptedIndex, 0)], nil
 	}
-	p.clientCertificateHint = fmt.Sprintf("this client's certificate is that of %s; check that the broker trusts its CA", strings.Join(names[:min(len(names), words.Few)], ", or that of "))
+	p.clientCertificateHint = fmt.Sprintf("this client has a certificate for %s; check that the broker trusts its CA",
+		strings.Join(names[:min(len(names), words.Few)], ", and one for "))
 	return nil
 }
 
@@ -159,9 +160,9 @@ func (p *parsedTLS) formatCertificateAdvice(verifyErr *tls.CertificateVerificati
 		if len(verifyErr.UnverifiedCertificates) > 0 {
 			issuer = fmt.Sprintf("%q", verifyErr.UnverifiedCertificates[0].Issuer)
 		}
-		return fmt.Sprintf("it is verified with %s; configure the CA certificate of %s", p.caDescription, issuer)
+		return fmt.Sprintf("it was checked against %s; configure the CA certificate of %s", p.caDescription, issuer)
 	}
-	return "it is verified with " + p.caDescription
+	return "it was checked against " + p.caDescription
 }
 
 // explainAlert returns an error if err says that the broker ended the connection with a TLS alert (RFC 8446, section 6), and

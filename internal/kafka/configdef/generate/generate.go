@@ -45,7 +45,7 @@ func Read(ctx context.Context, version string) (Options, error) {
 		return Options{}, err
 	}
 	if err := json.Unmarshal(data, &options); err != nil {
-		return Options{}, fmt.Errorf("reading what the classes of kafka %s say: %w", version, err)
+		return Options{}, fmt.Errorf("decoding the config definitions of kafka %s: %w", version, err)
 	}
 	return options, nil
 }
@@ -74,7 +74,7 @@ func Try(ctx context.Context, version string, values []string) ([]Reading, error
 	}
 	var readings []Reading
 	if err := json.Unmarshal(data, &readings); err != nil {
-		return nil, fmt.Errorf("reading what kafka %s made of the values: %w", version, err)
+		return nil, fmt.Errorf("decoding the validation results of kafka %s: %w", version, err)
 	}
 	return readings, nil
 }
@@ -104,11 +104,11 @@ func runJavaProgram(ctx context.Context, version, mode string, input []byte) ([]
 	}
 	if err := runCommand(ctx, javaExecutable(), "-cp", strings.TrimSpace(string(jars)),
 		filepath.Join(dir, "Options.java"), mode, in, out); err != nil {
-		return nil, fmt.Errorf("asking the classes of kafka %s: %w", version, err)
+		return nil, fmt.Errorf("running Options.java with the jars of kafka %s: %w", version, err)
 	}
 	data, err := os.ReadFile(out)
 	if err != nil {
-		return nil, fmt.Errorf("reading what the classes of kafka %s say: %w", version, err)
+		return nil, fmt.Errorf("reading the output of Options.java for kafka %s: %w", version, err)
 	}
 	return data, nil
 }
@@ -134,7 +134,7 @@ func runCommand(ctx context.Context, name string, args ...string) error {
 func Table(ctx context.Context, out io.Writer) (configdef.Table, error) {
 	var t configdef.Table
 	for _, version := range Versions {
-		_, _ = fmt.Fprintf(out, "options: asking the classes of Kafka %s (a few seconds; about 100 MB are fetched the first time) ...\n", version)
+		_, _ = fmt.Fprintf(out, "extracting the config definitions of Kafka %s (a few seconds; about 100 MB are fetched the first time) ...\n", version)
 		options, err := Read(ctx, version)
 		if err != nil {
 			return configdef.Table{}, err

@@ -13,11 +13,11 @@ import (
 
 func main() {
 	if len(os.Args) != 2 {
-		_, _ = fmt.Fprintln(os.Stderr, "options: name the file to write")
+		_, _ = fmt.Fprintln(os.Stderr, "usage: cmd OUTPUT_FILE")
 		os.Exit(2)
 	}
 	if err := run(os.Args[1]); err != nil {
-		_, _ = fmt.Fprintln(os.Stderr, "options:", err)
+		_, _ = fmt.Fprintln(os.Stderr, "generating the config table:", err)
 		os.Exit(1)
 	}
 }
