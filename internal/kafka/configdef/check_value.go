@@ -19,7 +19,7 @@ var (
 	ErrType = errors.New("the value has the wrong type for the option")
 	// ErrNoNumber is the ErrType for a numeric config whose value cannot be parsed as a number at all, such as "7d" or an
 	// integer of more than 64 bits. An integer that is only too large for an INT or SHORT config is a plain ErrType.
-	ErrNoNumber = fmt.Errorf("%w: it is not a number of this kind", ErrType)
+	ErrNoNumber = fmt.Errorf("%w: it is not a number, or the number is too large to parse", ErrType)
 	// ErrRange marks a value of the right type that the config does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )
@@ -33,8 +33,9 @@ type valueError struct {
 func (f valueError) Error() string { return f.text }
 func (f valueError) Unwrap() error { return f.kind }
 
-// formThrottled is the Option.Form of a config that lists throttled replicas: either partition:broker pairs, or * for all
-// replicas (ThrottledReplicaListValidator in org.apache.kafka.storage.internals.log).
+// formThrottled names the special syntax of a config that lists throttled replicas. The Type of such a config is List, and
+// its value is either partition:broker pairs, or * for all replicas (ThrottledReplicaListValidator in
+// org.apache.kafka.storage.internals.log).
 const formThrottled = "throttled-replicas"
 
 // throttledReplicaPattern matches one entry of a list of throttled replicas. Like Kafka, it accepts an empty entry.
