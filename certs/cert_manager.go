@@ -26,6 +26,7 @@ func (r *reconciler) readCertManagerCertificate(ctx context.Context, secret *cor
 	if len(cert.cas) == 0 {
 		cert.cas = []*x509.Certificate{substituteCA(cert, r.Clock.Now())}
 	}
+	// Serve the certificate that cert-manager issued only if API servers would accept it.
 	if err := checkUsable(cert, r.Hosts, r.Clock.Now()); err != nil {
 		return nil, fmt.Errorf("not serving the certificate of cert-manager in Secret %s, because API servers would refuse it: %w", r.secretKey(), err)
 	}

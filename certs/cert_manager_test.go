@@ -119,7 +119,7 @@ func TestCertManagerCertificateIsServedOnlyIfItsChainAndHostsAreValid(t *testing
 			k := w.replica()
 			k.Mode = ModeCertManager
 			_, err := k.Reconcile(t.Context(), reconcile.Request{})
-			if served := k.source.servedCertificate() != nil; served != (tc.want == nil) {
+			if served := k.servedSource.servedCertificate() != nil; served != (tc.want == nil) {
 				t.Errorf("served: %v, error %v", served, err)
 			}
 			if (err != nil) != (tc.want != nil) {
@@ -141,7 +141,7 @@ func TestOldCertificateIsStillServedIfCertManagerIssuesAnUntrustedOne(t *testing
 	k := w.replica()
 	k.Mode = ModeCertManager
 	w.reconcile(k)
-	before := k.source.servedCertificate()
+	before := k.servedSource.servedCertificate()
 	w.setSecret(func(s *corev1.Secret) { s.Data = root.leaf(t, testHost).secretData(t, other) })
 	for range 3 {
 		if _, err := k.Reconcile(t.Context(), reconcile.Request{}); err == nil {
@@ -149,14 +149,14 @@ func TestOldCertificateIsStillServedIfCertManagerIssuesAnUntrustedOne(t *testing
 		}
 		w.clock.Step(testDelay)
 	}
-	if !k.source.servedCertificate().equal(before) {
+	if !k.servedSource.servedCertificate().equal(before) {
 		t.Error("the old certificate is no longer served")
 	}
 	w.mustTrust(k)
 
 	w.setSecret(func(s *corev1.Secret) { s.Data = root.leaf(t, testHost).secretData(t, root) })
 	w.settle(2*testDelay, k)
-	if k.source.servedCertificate().equal(before) {
+	if k.servedSource.servedCertificate().equal(before) {
 		t.Error("the next trusted certificate is not served")
 	}
 	w.mustTrust(k)
@@ -179,10 +179,10 @@ func TestCABundleIsBuiltFromTheCertificateChainIfCertManagerProvidesNoCA(t *test
 			k := w.replica()
 			k.Mode = ModeCertManager
 			w.reconcile(k)
-			before := k.source.servedCertificate()
+			before := k.servedSource.servedCertificate()
 			w.setSecret(func(s *corev1.Secret) { s.Data = tc.data })
 			w.reconcile(k)
-			if !k.source.servedCertificate().equal(before) {
+			if !k.servedSource.servedCertificate().equal(before) {
 				t.Error("it is served before API servers can have received its CA")
 			}
 			for _, wait := range []time.Duration{testDelay, testDelay, testGrace} {

@@ -25,7 +25,7 @@ const controllerName = "certificates"
 // Add registers the controller that keeps the webhook certificate in the Source up to date. The controller runs on every
 // replica of the operator, without leader election, because every replica serves webhooks.
 func Add(mgr ctrl.Manager, s *Source, opts Options) error {
-	r := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), source: s, missingKinds: map[string]bool{}}
+	r := &reconciler{Options: opts, reader: mgr.GetAPIReader(), writer: mgr.GetClient(), servedSource: s, missingKinds: map[string]bool{}}
 	c, err := controller.New(controllerName, mgr, controller.Options{
 		Reconciler:         r,
 		NeedLeaderElection: ptr.To(false),

@@ -97,7 +97,7 @@ func (w *testCluster) replica() *reconciler {
 			ValidatingConfiguration: "sluice", MutatingConfiguration: "sluice",
 			Validity: testValid, PropagationDelay: testDelay, RetireAfter: testGrace, Clock: w.clock,
 		},
-		reader: w.client, writer: w.client, source: NewSource(w.clock), missingKinds: map[string]bool{},
+		reader: w.client, writer: w.client, servedSource: NewSource(w.clock), missingKinds: map[string]bool{},
 	}
 }
 
@@ -160,7 +160,7 @@ func (w *testCluster) deleteSecret() {
 
 // trusted returns why an API server with the bundle would refuse the certificate of k.
 func (w *testCluster) trusted(k *reconciler, bundlePEM []byte) error {
-	cert, err := k.source.GetCertificate(nil)
+	cert, err := k.servedSource.GetCertificate(nil)
 	if err != nil {
 		return err
 	}

@@ -22,8 +22,8 @@ type Options struct {
 	Mode Mode
 	// Namespace and SecretName of the Secret with tls.crt, tls.key and ca.crt.
 	Namespace, SecretName string
-	// Hosts are the DNS names and IP addresses that API servers may call. A self-signed certificate is valid for all of
-	// them. A certificate from cert-manager must be valid for at least one of them.
+	// Hosts are the webhook server's own DNS names and IP addresses, at which API servers reach it. A self-signed certificate
+	// is valid for all of them. A certificate from cert-manager must be valid for at least one of them.
 	Hosts []string
 	// ValidatingConfiguration and MutatingConfiguration name the webhook configurations whose caBundle the controller sets. An
 	// empty name means that there is no such configuration.

@@ -18,6 +18,8 @@ const (
 	checkInterval = time.Minute
 	// conflictRetryDelay is how soon a replica tries again after losing a write conflict to another replica.
 	conflictRetryDelay = 250 * time.Millisecond
+	// delayAfterCertificateSwitch is how soon a replica reconciles again after it has started to serve a new certificate.
+	delayAfterCertificateSwitch = 250 * time.Millisecond
 )
 
 // reconciler manages the Secret with the webhook certificate, the caBundle of the webhook configurations, and the certificate
@@ -28,7 +30,8 @@ type reconciler struct {
 	// reader reads from the API server, not from a cache.
 	reader client.Reader
 	writer client.Writer
-	source *Source
+	// servedSource holds the certificate that this replica serves. The TLS servers read it from there in each handshake.
+	servedSource *Source
 
 	// target is the certificate that was last read from the Secret. This replica serves it as soon as API servers trust it.
 	target *servingCertificate
@@ -109,7 +112,7 @@ func (r *reconciler) recordTarget(target *servingCertificate, configurations []w
 func (r *reconciler) publishCAs(ctx context.Context,
 	configurations []webhookConfiguration) (nextRemovalIn time.Duration, err error) {
 	needed := caSet{}
-	for _, cert := range []*servingCertificate{r.source.servedCertificate(), r.target} {
+	for _, cert := range []*servingCertificate{r.servedSource.servedCertificate(), r.target} {
 		if cert != nil {
 			needed.add(cert.cas)
 		}
@@ -137,18 +140,18 @@ func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 	}
 	serve, wait, reason := planServing(servingInput{
 		now:              r.Clock.Now(),
-		served:           r.source.servedCertificate(),
+		served:           r.servedSource.servedCertificate(),
 		target:           r.target,
 		publishedSince:   r.publishedSince,
 		hadOtherCAs:      r.hadOtherCAs,
 		propagationDelay: r.PropagationDelay,
 	})
 	if serve {
-		r.source.serve(r.target)
+		r.servedSource.serve(r.target)
 		r.logger(ctx).Info("Serving a new certificate", "reason", reason,
 			"hosts", r.target.hosts(), "notAfter", r.target.leaf().NotAfter.UTC())
 		// Reconcile again soon, to retire the CAs that are no longer needed.
-		return conflictRetryDelay
+		return delayAfterCertificateSwitch
 	}
 	return wait
 }

@@ -24,16 +24,16 @@ import (
 func TestOperatorReplicasServeTheSameWebhookCertificate(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a, b := w.replica(), w.replica()
-	if err := a.source.Ready(nil); !errors.Is(err, ErrNotLoaded) {
+	if err := a.servedSource.Ready(nil); !errors.Is(err, ErrNotLoaded) {
 		t.Fatalf("ready before the first reconciliation: %v", err)
 	}
 	w.reconcile(a)
 	w.reconcile(b)
-	if !a.source.servedCertificate().equal(b.source.servedCertificate()) {
+	if !a.servedSource.servedCertificate().equal(b.servedSource.servedCertificate()) {
 		t.Fatal("the replicas serve different certificates")
 	}
 	w.mustTrust(a)
-	if err := a.source.Ready(nil); err != nil {
+	if err := a.servedSource.Ready(nil); err != nil {
 		t.Fatalf("not ready: %v", err)
 	}
 	want := map[string]int{
@@ -58,12 +58,12 @@ func TestOperatorReplicasServeTheSameCertificateAfterRacingToCreateItsSecret(t *
 	b.reader = blindToSecrets{w.client}
 	w.reconcile(a)
 	w.reconcile(b)
-	if b.source.servedCertificate() != nil {
+	if b.servedSource.servedCertificate() != nil {
 		t.Fatal("the second replica serves its own certificate")
 	}
 	b.reader = w.client
 	w.reconcile(b)
-	if !a.source.servedCertificate().equal(b.source.servedCertificate()) {
+	if !a.servedSource.servedCertificate().equal(b.servedSource.servedCertificate()) {
 		t.Fatal("the second replica does not serve the certificate of the first")
 	}
 	w.mustTrust(b)
@@ -151,10 +151,10 @@ func TestRenewalServesOldCertificateUntilNewOneIsTrusted(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	w.reconcile(a)
-	first := a.source.servedCertificate()
+	first := a.servedSource.servedCertificate()
 	w.clock.SetTime(renewalTime(first).Add(time.Second))
 	w.reconcile(a)
-	if !a.source.servedCertificate().equal(first) {
+	if !a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("the new certificate is served immediately")
 	}
 	cas, _ := parseBundle(w.bundles()[0])
@@ -162,12 +162,12 @@ func TestRenewalServesOldCertificateUntilNewOneIsTrusted(t *testing.T) {
 		t.Fatalf("%d CAs published during the renewal, want the old and the new one", len(cas))
 	}
 	w.settle(testDelay+20*time.Second, a)
-	if a.source.servedCertificate().equal(first) {
+	if a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("the old certificate is still served after the propagation delay")
 	}
 	w.settle(testGrace+10*time.Minute, a)
 	cas, _ = parseBundle(w.bundles()[0])
-	if len(cas) != 1 || !cas[0].Equal(a.source.servedCertificate().cas[0]) {
+	if len(cas) != 1 || !cas[0].Equal(a.servedSource.servedCertificate().cas[0]) {
 		t.Fatalf("%d CAs are left after the retirement delay, want only the new one", len(cas))
 	}
 	w.mustTrust(a)
@@ -214,7 +214,7 @@ func TestServedCertificateStaysTrustedThroughRandomRotationsAndRestarts(t *testi
 func (w *testCluster) checkLateAPIServers(replicas []*reconciler) {
 	w.t.Helper()
 	for i, k := range replicas {
-		if k.source.Ready(nil) != nil {
+		if k.servedSource.Ready(nil) != nil {
 			// This replica has just restarted and is not ready, so it gets no requests.
 			continue
 		}
@@ -279,7 +279,7 @@ func TestOldCertificateIsServedWhileTheCABundleCannotBePatched(t *testing.T) {
 	w := newTestCluster(t, configurations()...)
 	a := w.replica()
 	w.reconcile(a)
-	first := a.source.servedCertificate()
+	first := a.servedSource.servedCertificate()
 	w.deleteSecret()
 	w.failPatch = errors.New("no way")
 	for range 20 {
@@ -288,12 +288,12 @@ func TestOldCertificateIsServedWhileTheCABundleCannotBePatched(t *testing.T) {
 			t.Fatalf("error %v, want that of the patch", err)
 		}
 	}
-	if !a.source.servedCertificate().equal(first) {
+	if !a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("an untrusted certificate is served")
 	}
 	w.failPatch = nil
 	w.settle(2*testDelay, a)
-	if a.source.servedCertificate().equal(first) {
+	if a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("did not recover")
 	}
 	w.mustTrust(a)
@@ -304,7 +304,7 @@ func TestExpiredCertificateIsReplacedImmediately(t *testing.T) {
 	a := w.replica()
 	w.reconcile(a)
 	w.clock.Step(2 * testValid)
-	if err := a.source.Ready(nil); !errors.Is(err, ErrExpired) {
+	if err := a.servedSource.Ready(nil); !errors.Is(err, ErrExpired) {
 		t.Fatalf("ready with an expired certificate: %v", err)
 	}
 	b := w.replica() // started after a long stop
@@ -326,7 +326,7 @@ func TestCertificateCoversAllHostsIfOperatorReplicasConfigureDifferentHosts(t *t
 		t.Fatalf("the replicas overwrite each other's certificates: %v", w.writes)
 	}
 	for _, h := range []string{testHost, "10.0.0.7", "sluice.example.com"} {
-		if err := a.source.servedCertificate().leaf().VerifyHostname(h); err != nil {
+		if err := a.servedSource.servedCertificate().leaf().VerifyHostname(h); err != nil {
 			t.Error(err)
 		}
 	}
@@ -337,8 +337,8 @@ func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) 
 	a := w.replica()
 	a.Mode = ModeCertManager
 	w.reconcile(a)
-	if a.source.servedCertificate() != nil || len(w.writes) > 0 {
-		t.Fatalf("without a Secret: serves %v, wrote %v", a.source.servedCertificate(), w.writes)
+	if a.servedSource.servedCertificate() != nil || len(w.writes) > 0 {
+		t.Fatalf("without a Secret: serves %v, wrote %v", a.servedSource.servedCertificate(), w.writes)
 	}
 	put := func() *servingCertificate {
 		fresh, err := issueSelfSigned(w.clock.Now(), []string{testHost}, testValid)
@@ -358,18 +358,18 @@ func TestCertManagerModeServesTheCertificateThatCertManagerWrites(t *testing.T) 
 	}
 	first := put()
 	w.reconcile(a)
-	if !a.source.servedCertificate().equal(first) {
+	if !a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("the certificate of cert-manager is not served")
 	}
 	w.mustTrust(a)
 	second := put()
 	w.reconcile(a)
-	if !a.source.servedCertificate().equal(first) {
+	if !a.servedSource.servedCertificate().equal(first) {
 		t.Fatal("the new certificate is served before it is trusted")
 	}
 	w.mustTrust(a)
 	w.settle(2*testDelay, a)
-	if !a.source.servedCertificate().equal(second) {
+	if !a.servedSource.servedCertificate().equal(second) {
 		t.Fatal("the renewed certificate is not served")
 	}
 	clear(w.writes)

@@ -65,7 +65,7 @@ func (s *Source) Schedule(mode Mode) (renewal, expiry time.Time) {
 	}
 	expiry = cert.leaf().NotAfter
 	if mode == ModeCertManager {
-		// cert-manager also renews after two thirds of the validity, but counts from NotBefore.
+		// cert-manager renews a certificate after two thirds of the time from NotBefore to NotAfter.
 		return expiry.Add(-expiry.Sub(cert.leaf().NotBefore) / 3), expiry
 	}
 	return renewalTime(cert), expiry
@@ -84,7 +84,9 @@ type servingInput struct {
 	served, target *servingCertificate
 	// publishedSince is the time since which this replica of the operator has seen the CAs of target in every caBundle.
 	publishedSince time.Time
-	// hadOtherCAs reports whether a caBundle had an unexpired CA of some other certificate when this replica first read target.
+	// hadOtherCAs reports whether a caBundle had an unexpired CA of some other certificate when this replica first read
+	// target. If so, API servers may still trust only that other CA, and would reject target until propagationDelay has
+	// passed.
 	hadOtherCAs bool
 	// propagationDelay is how long an API server may take to receive a changed webhook
 	// configuration.

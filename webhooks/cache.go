@@ -29,9 +29,13 @@ import (
 
 // Indexes of the cache, so that a lookup does not read all objects.
 const (
-	indexTopicMetricName = "admission.topicMetric"
-	indexPoolCluster     = "admission.poolCluster"
-	indexPoolPodPrefix   = "admission.poolPods"
+	// indexTopicNameBucket finds KafkaTopics by a hash of the topic name. Names that Kafka's metrics cannot tell apart, such as
+	// "a.b" and "a_b", have the same hash.
+	indexTopicNameBucket = "admission.topicNameBucket"
+	// indexPoolCluster finds node pools by the name of their Kafka.
+	indexPoolCluster = "admission.poolCluster"
+	// indexPoolPodPrefix finds node pools by the prefix of their pods' names.
+	indexPoolPodPrefix = "admission.poolPods"
 )
 
 func poolClusterKeys(obj client.Object) []string {
@@ -104,8 +108,8 @@ func (s cacheSource) Connect(ctx context.Context, namespace, name string) (*apiv
 	return get[apiv1.KafkaConnect](ctx, s.reader, namespace, name)
 }
 
-// Clusters implements validation.Source. If the object's label strimzi.io/cluster names no Kafka, it returns the cluster names
-// that the user may have meant.
+// Clusters returns the cluster names to suggest if the object's label strimzi.io/cluster names no Kafka. It implements
+// validation.Source.
 func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]string, error) {
 	namespace := object.GetNamespace()
 	if kafka, err := s.Kafka(ctx, namespace, object.GetLabels()[apiv1.LabelCluster]); err != nil || kafka != nil {
@@ -129,9 +133,9 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 	return names, nil
 }
 
-// Cluster implements validation.Source. It returns the node pools and the observed state of a Kafka. The list of pools counts
-// as complete only once the operator has reconciled the Kafka (rule.Settled), because until then the user may still be applying
-// more pools.
+// Cluster returns the node pools and the observed state of one Kafka cluster. It implements validation.Source. The list of
+// pools counts as complete only once the operator has reconciled the Kafka (rule.Settled), because until then the user may
+// still be applying more pools.
 func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	pools, err := s.listPoolsByIndex(ctx, namespace, indexPoolCluster, name)
 	if err != nil {
@@ -147,8 +151,9 @@ func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []api
 	return pools, rule.Settled(kafka), err
 }
 
-// Topics implements validation.Source. It returns the policies, and the KafkaTopics whose topic names equal that of t or
-// collide with it in Kafka's metrics. For an external cluster, it searches all namespaces of that cluster.
+// Topics returns what the rules for the KafkaTopic t need: the policies, and the KafkaTopics whose topic names equal that of
+// t or collide with it in Kafka's metrics. It implements validation.Source. For an external cluster, it searches all
+// namespaces of that cluster.
 func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	related := rule.Related{Policies: s.policies}
 	if s.budgets != nil {
@@ -198,7 +203,8 @@ func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1
 	return slices.DeleteFunc(list.Items, func(t apiv1.KafkaTopic) bool { return !effective.IsTopicOf(&t, kafka) }), nil
 }
 
-// PoolsWithPodNames implements validation.Source.
+// PoolsWithPodNames returns the node pools whose pod names have the same prefix as those of pool, and so could collide with
+// them. It implements validation.Source.
 func (s cacheSource) PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error) {
 	return s.listPoolsByIndex(ctx, pool.Namespace, indexPoolPodPrefix, nodepool.PodPrefix(pool))
 }

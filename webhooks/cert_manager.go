@@ -21,6 +21,7 @@ func (v validator) ruleOptionsFor(ctx context.Context, object validation.Object)
 	if !ok || opts.NoCertificates != "" || !kafka.NeedsCertificates(k) {
 		return opts
 	}
+	// cert-manager is installed if the API server serves its kind Certificate.
 	installed, err := served.Serves(v.mapper, served.CertManager)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Not checking whether cert-manager is installed", "namespace", k.Namespace, "kafka", k.Name)

@@ -78,7 +78,7 @@ func (v validator) validateDeletion(ctx context.Context, object validation.Objec
 		}
 	case *apiv1.KafkaTopic:
 		if !o.Protected() { // another KafkaTopic for the same topic in Kafka may be protected
-			related, err := validation.FindRelated(ctx, v.source, o, nil)
+			related, err := validation.FindRelated(ctx, v.source, o, nil /* no old version */)
 			return validation.ValidateDeletion(o, related), err
 		}
 	case *metav1.PartialObjectMetadata:
@@ -129,23 +129,23 @@ func (v validator) relatedToKafka(ctx context.Context, kafka *apiv1.Kafka) (rela
 		return related, err
 	}
 	related.AllTopics, err = v.source.AllTopics(ctx, kafka)
-	related.PVCs = v.pvcsOfProtectedTopics(ctx, related.AllTopics)
+	related.PVCs = v.pvcsInNamespacesWithProtectedTopics(ctx, related.AllTopics)
 	return related, err
 }
 
 func (v validator) relatedToPool(ctx context.Context, pool *apiv1.KafkaNodePool) (rule.Related, error) {
-	related, err := validation.FindRelated(ctx, uncachedKafkaSource{Source: v.source, apiServer: v.apiServer}, pool, nil)
+	related, err := validation.FindRelated(ctx, uncachedKafkaSource{Source: v.source, apiServer: v.apiServer}, pool, nil /* no old version */)
 	if err != nil || related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return related, err
 	}
 	related.AllTopics, err = v.source.AllTopics(ctx, related.Kafka)
-	related.PVCs = v.pvcsOfProtectedTopics(ctx, related.AllTopics)
+	related.PVCs = v.pvcsInNamespacesWithProtectedTopics(ctx, related.AllTopics)
 	return related, err
 }
 
-// pvcsOfProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can tell whether a
+// pvcsInNamespacesWithProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can tell whether a
 // cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
-func (v validator) pvcsOfProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
+func (v validator) pvcsInNamespacesWithProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
 	var namespaces []string
 	for i := range topics {
 		if topics[i].Protected() && !slices.Contains(namespaces, topics[i].Namespace) {
@@ -195,7 +195,7 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	err = list(ctx, v.cache, &topics)
 	related.AllTopics = topics.Items
 	if protection.CRDOwnsDisks(object.Name) {
-		related.PVCs = v.pvcsOfProtectedTopics(apiServerCtx, related.AllTopics)
+		related.PVCs = v.pvcsInNamespacesWithProtectedTopics(apiServerCtx, related.AllTopics)
 	}
 	return related, err
 }

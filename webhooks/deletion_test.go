@@ -77,7 +77,7 @@ func TestDeletingAProtectedKafkaOrKafkaTopicIsRefusedEvenIfItsSpecIsUndecodable(
 	}
 }
 
-func TestDuplicateOfAProtectedKafkaTopicCanBeDeletedOnlyIfSluiceManagesTopics(t *testing.T) {
+func TestSecondKafkaTopicForAProtectedTopicIsDeletableOnlyIfSluiceIsTheTopicOperator(t *testing.T) {
 	protected, duplicate := newTopic("kafka", "orders", ""), newTopic("kafka", "old-orders", "orders")
 	protected.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
 	for _, bySluice := range []bool{false, true} {

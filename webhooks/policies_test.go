@@ -186,7 +186,7 @@ func validateFiles(t *testing.T, policies policy.Set, old, now []string) (said [
 	return slices.Sorted(slices.Values(said))
 }
 
-func TestPartitionTotalOfANamespaceChangesWhenKafkaTopicsAreUpdatedOrDeleted(t *testing.T) {
+func TestPartitionBudgetUsageFollowsUpdatesAndDeletionsOfKafkaTopics(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
 	if err != nil {

@@ -97,7 +97,8 @@ func (r responder) refuseAsUnavailable(name string, err error) admission.Respons
 }
 
 func refuseWithStatus(status metav1.Status) admission.Response {
-	// Flux recreates an object if the error says "is immutable", and a message may quote these words from a user's value.
+	// Flux deletes and recreates an object if the error says "is immutable". A message may quote these words from a user's
+	// value. They are therefore altered so that Flux does not recognize them.
 	status.Message = rule.WithoutRecreateHint(status.Message)
 	return admission.Response{AdmissionResponse: admissionv1.AdmissionResponse{Result: &status}}
 }

@@ -90,7 +90,7 @@ func TestScaleSubresourceUpdateIsValidatedLikeANodePoolUpdate(t *testing.T) {
 	}
 }
 
-func TestRefusalsOfAScaleSubresourceRequestAreReportedAtSpecReplicas(t *testing.T) {
+func TestRefusalOfAScaleRequestPointsToTheReplicasField(t *testing.T) {
 	t.Parallel()
 	p := nodePool(3)
 	result := validation.Validate(p, nil, rule.Related{}, rule.Options{})

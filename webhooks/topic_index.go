@@ -22,7 +22,8 @@ import (
 // themselves. With 100,000 topics, a lookup reads about 25 of them.
 const topicBucketCount = 4096
 
-// collisionKey returns a key that is equal for the KafkaTopics of one cluster whose topic names collide. The slash is a safe
+// collisionKey returns a key that is equal for the KafkaTopics of one cluster whose topic names collide. The topic name is
+// ClaimedName: the topic that the resource already manages, or else the topic that it asks for. The slash is a safe
 // separator, because a cluster's name cannot contain a slash.
 func collisionKey(t *apiv1.KafkaTopic) string {
 	return t.Labels[apiv1.LabelCluster] + "/" + topic.MetricName(t.ClaimedName())
@@ -49,7 +50,7 @@ func indexTopics(ctx context.Context, informers cache.Informers) error {
 	if err != nil {
 		return err
 	}
-	return informer.AddIndexers(toolscache.Indexers{"field:" + indexTopicMetricName: func(stored any) ([]string, error) {
+	return informer.AddIndexers(toolscache.Indexers{"field:" + indexTopicNameBucket: func(stored any) ([]string, error) {
 		t, ok := stored.(*apiv1.KafkaTopic)
 		if !ok {
 			return nil, nil
@@ -67,7 +68,7 @@ func collidingTopics(ctx context.Context, reader client.Reader, namespace string
 	key := collisionKey(t)
 	var list apiv1.KafkaTopicList
 	if err := reader.List(ctx, &list, client.InNamespace(namespace),
-		client.MatchingFields{indexTopicMetricName: bucketOf(key)}, withoutCopying); err != nil {
+		client.MatchingFields{indexTopicNameBucket: bucketOf(key)}, withoutCopying); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(list.Items, func(other apiv1.KafkaTopic) bool { return collisionKey(&other) != key }), nil

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-func TestLookupOfCollidingTopicNamesIgnoresUnrelatedTopicsWithTheSameHash(t *testing.T) {
+func TestLookupIgnoresUnrelatedTopicsInTheSameIndexBucket(t *testing.T) {
 	validated, alike := newTopic("kafka", "validated", "a.b"), newTopic("kafka", "alike", "a_b")
 	other := newTopic("kafka", "other", "")
 	for n := 0; bucketOf(collisionKey(other)) != bucketOf(collisionKey(validated)); n++ {

@@ -26,6 +26,7 @@ import (
 // then drops unknown fields itself.
 func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request) []rule.Finding {
 	version := apiv1.GroupVersion.Version
+	// Conforms is a fast test that passes most objects. The slower checks below run only if it fails.
 	if fields.Conforms(h.kind, version, req.Object.Raw) || req.RequestKind != nil && req.RequestKind.Version != version {
 		return nil
 	}
@@ -33,8 +34,11 @@ func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request)
 	if object == nil {
 		return nil
 	}
-	invalidValues := fields.Violations(object, old, fields.Schema{}, true)
-	if len(invalidValues) == 0 && len(fields.Check(object, old, fields.Schema{})) == 0 {
+	// The first check does not read the installed schema, and assumes that Sluice's permissive CRDs are installed.
+	const usesSluiceCRDs = true
+	var unknownSchema fields.Schema
+	invalidValues := fields.Violations(object, old, unknownSchema, usesSluiceCRDs)
+	if len(invalidValues) == 0 && len(fields.Check(object, old, unknownSchema)) == 0 {
 		return nil
 	}
 	// The installed CRDs may come from a newer version of Strimzi, which has fields that Sluice does not know. So the object is
@@ -68,9 +72,9 @@ const schemaReadTimeout = 3 * time.Second
 type servedSchemas struct {
 	openAPI openapi.ClientWithContext
 	// lock is held while one request reads the OpenAPI document. It is a channel so that waiting requests can time out.
-	lock         chan struct{}
-	documentURL  string
-	schemaByKind map[string]fields.Schema
+	lock              chan struct{}
+	cachedDocumentURL string
+	schemaByKind      map[string]fields.Schema
 }
 
 func newServedSchemas(openAPI openapi.ClientWithContext) *servedSchemas {
@@ -78,7 +82,7 @@ func newServedSchemas(openAPI openapi.ClientWithContext) *servedSchemas {
 }
 
 // schemaOf returns the schema of a kind. The URL of the OpenAPI document contains a hash of its content, so the document is
-// downloaded again only if that URL differs from s.documentURL.
+// downloaded again only if that URL differs from s.cachedDocumentURL.
 func (s *servedSchemas) schemaOf(ctx context.Context, kind string) (fields.Schema, error) {
 	ctx, cancel := context.WithTimeout(ctx, schemaReadTimeout)
 	defer cancel()
@@ -88,7 +92,8 @@ func (s *servedSchemas) schemaOf(ctx context.Context, kind string) (fields.Schem
 	case <-ctx.Done():
 		return fields.Schema{}, ctx.Err()
 	}
-	document, err := served.Read(ctx, s.openAPI, s.documentURL)
+	// Read fetches the current OpenAPI document from the API server. It returns nil if that is still the cached document.
+	document, err := served.Read(ctx, s.openAPI, s.cachedDocumentURL)
 	if err != nil {
 		return fields.Schema{}, err
 	}
@@ -100,7 +105,7 @@ func (s *servedSchemas) schemaOf(ctx context.Context, kind string) (fields.Schem
 				kinds[kind] = schema
 			}
 		}
-		s.documentURL, s.schemaByKind = document.Location, kinds
+		s.cachedDocumentURL, s.schemaByKind = document.Location, kinds
 	}
 	schema, ok := s.schemaByKind[kind]
 	if !ok { // the request proves that the CRD exists, so the OpenAPI document lags behind

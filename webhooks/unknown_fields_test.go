@@ -106,7 +106,7 @@ func TestUnknownFieldIsReportedUnlessTheInstalledCRDDefinesIt(t *testing.T) {
 	}
 }
 
-func TestMissingRequiredFieldIsReportedUnlessStrimzisCRDsAreInstalled(t *testing.T) {
+func TestWebhookReportsAMissingRequiredFieldUnlessTheAPIServerEnforcesTheSchema(t *testing.T) {
 	t.Parallel()
 	const (
 		pool     = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaNodePool","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"roles":["broker"],%s}}`

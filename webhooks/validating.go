@@ -63,10 +63,11 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) admission.R
 	case req.Operation == admissionv1.Delete:
 		return h.handleDeletion(ctx, req, req.OldObject.Raw)
 	case h.kind == protection.KindPod && req.Operation == admissionv1.Update:
-		// The Helm chart sends a pod update here only if it asks Strimzi to delete the pod and its PVCs, with the annotation
-		// strimzi.io/delete-pod-and-pvc. The update is therefore checked as a deletion.
+		// The webhook configuration in the Helm chart matches a pod update only if the update sets the annotation
+		// strimzi.io/delete-pod-and-pvc, which makes Strimzi delete the pod and its PVCs. The update is therefore checked as
+		// a deletion.
 		return h.handleDeletion(ctx, req, req.Object.Raw)
-	case protection.IsKubernetesKind(h.kind): // only their deletion is checked
+	case protection.IsKubernetesKind(h.kind): // for PVCs, pods, namespaces and CRDs, only the deletion is checked
 	case req.Operation == admissionv1.Create, req.Operation == admissionv1.Update:
 		return h.handleChange(ctx, req)
 	}

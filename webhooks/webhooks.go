@@ -72,15 +72,16 @@ type Cluster struct {
 	Name string
 	// Namespaces are the namespaces whose KafkaTopics may belong to this cluster.
 	Namespaces []string
-	// ReplicasEngine is true if Sluice may change the replication factor of this cluster's topics.
+	// ReplicasEngine is true if the cluster is configured with an engine that reassigns replicas. Only then may Sluice change
+	// the replication factor of its topics.
 	ReplicasEngine bool
 	// Alterable, if set, overrides Options.Alterable for this cluster.
 	Alterable *topicplan.Alterable
 }
 
-// Cached returns the settings that the manager's cache needs for built-in Kubernetes kinds. The cache holds only the ConfigMaps
-// with the label apiv1.LabelFacts, in which the operator publishes the observed state of a Kafka cluster. It drops their data
-// to save memory.
+// Cached returns the options (cache.Options.ByObject) that say which objects of built-in kinds are cached for the webhooks.
+// The cache holds only the ConfigMaps with the label apiv1.LabelFacts, in which the operator publishes the observed state of
+// a Kafka cluster. The transform from package labelled drops their data to save memory.
 func Cached() map[client.Object]cache.ByObject {
 	return map[client.Object]cache.ByObject{
 		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.Stub},
@@ -104,6 +105,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	if err != nil {
 		return fmt.Errorf("watching KafkaTopics for the budgets of policies: %w", err)
 	}
+	// The cache has only the names and versions of ConfigMaps. This reader fetches their data from the API server on demand.
 	configMaps := labelled.NewReader(mgr.GetCache(), mgr.GetAPIReader())
 	source := newCacheSource(cacheWithConfigMapData{mgr.GetCache(), configMaps})
 	source.externalClusters, source.policies, source.budgets = opts.Clusters, opts.Policies, budgets

@@ -38,7 +38,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 func cached(t *testing.T, funcs interceptor.Funcs, objs ...client.Object) cacheSource {
 	t.Helper()
 	return newCacheSource(fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicNameBucket, topicBucketKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolCluster, poolClusterKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPodPrefix, poolPodPrefixKeys).Build())
 }
@@ -307,7 +307,7 @@ func FuzzHandler(f *testing.F) {
 		f.Fatal(err)
 	}
 	reader := fake.NewClientBuilder().WithScheme(s).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).Build()
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicNameBucket, topicBucketKeys).Build()
 	h := &webhook.Admission{Handler: &handler{
 		responder: silent(apiv1.KindKafkaTopic), validator: validator{source: newCacheSource(reader)},
 		crdSchemas: newServedSchemas(&schemas{spec: ofSluice}),

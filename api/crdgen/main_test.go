@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-func TestCRDRevisionIncreasesOnlyWhenTheCRDsChangeOrAfterAMergeConflict(t *testing.T) {
+func TestGeneratorIncrementsTheCRDRevisionNumberWhenTheCRDsChange(t *testing.T) {
 	const one, two = "const revision = 3 // aaaa\n", "const revision = 4 // bbbb\n"
 	tests := map[string]struct {
 		file, digest string

@@ -88,12 +88,13 @@ type ConnectSpec struct {
 	// +optional
 	Template *ConnectTemplate `json:"template,omitempty"`
 
-	// Written is the raw JSON that the spec was decoded from, and is never encoded. The admission rules use it for the fields
-	// that this struct lacks. Those fields are left out so that an invalid value cannot make the resource fail to decode.
+	// Written is the whole spec as the user wrote it: the raw JSON that this struct was decoded from. It is never encoded.
+	// ConnectSpec declares only a few of the spec's fields, so that an invalid value in any other field cannot make the
+	// resource fail to decode. The admission rules read those other fields from Written.
 	Written string `json:"-"`
 }
 
-// UnmarshalJSON implements json.Unmarshaler, and sets Written.
+// UnmarshalJSON implements json.Unmarshaler, and keeps the raw JSON in s.Written.
 func (s *ConnectSpec) UnmarshalJSON(data []byte) error {
 	type withoutUnmarshaler ConnectSpec
 	s.Written = string(data)
@@ -111,7 +112,8 @@ type ConnectTemplate struct {
 	// InitContainer customizes the init container named kafka-init.
 	// +optional
 	InitContainer *ContainerTemplate `json:"initContainer,omitempty"`
-	// BuildPod customizes the pod that builds the Connect image.
+	// BuildPod customizes the pod that builds the Connect image. Unlike a worker pod, it cannot have templated volumes, so
+	// it has the reduced type OtherPodTemplate instead of PodTemplate.
 	// +optional
 	BuildPod *OtherPodTemplate `json:"buildPod,omitempty"`
 }

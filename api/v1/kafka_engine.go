@@ -27,8 +27,8 @@ const (
 	EngineCruiseControl = "cruise-control"
 )
 
-// TopicsEngine returns the engine with which Sluice changes the replication factor of topics: EngineCruiseControl if the Kafka
-// has AnnotationCruiseControlURL, and otherwise normally EngineBuiltin.
+// TopicsEngine returns the engine for replication factor changes, which are the only changes to a KafkaTopic that move
+// replicas. It is EngineCruiseControl if the Kafka has AnnotationCruiseControlURL, and otherwise normally EngineBuiltin.
 //
 // The result is empty, which means no engine, if there is no URL and:
 //   - AnnotationRebalanceEngine has a value other than EngineBuiltin, or
@@ -39,6 +39,7 @@ func (k *Kafka) TopicsEngine() string {
 	switch requestedEngine := k.Annotations[AnnotationRebalanceEngine]; {
 	case k.Annotations[AnnotationCruiseControlURL] != "":
 		return EngineCruiseControl
+	// HandedOver means that the user has told Sluice to run the cluster instead of Strimzi (AnnotationSluiceManaged).
 	case requestedEngine == EngineBuiltin, requestedEngine == "" && (k.HandedOver() || k.Spec.CruiseControl == nil):
 		return EngineBuiltin
 	}

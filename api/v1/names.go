@@ -109,16 +109,18 @@ const (
 	AnnotationEncryption = "sluice.dev/encryption"
 	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0
 	// ignored: the listener settings for external access, and metricsConfig, respectively. The opt-in keeps an upgrade of
-	// Sluice from opening ports or restarting brokers. Once a cluster has opted in, or does not use these settings, Sluice
-	// sets the same annotation on the cluster's headless Service, so that settings added later need no opt-in.
+	// Sluice from opening ports or restarting brokers. Sluice records an opt-in by setting the same annotation on the
+	// cluster's headless Service. It also does so for a cluster that has none of these settings: the upgrade changes nothing
+	// there, and a user who adds the settings later expects them to take effect.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
 	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the Kafka's status has
 	// listed as addresses of that listener. These hosts stay in the brokers' certificates.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
-	// AnnotationPrecedence records which value is used if a listener's configuration and a Service template set the same
-	// annotation or label. On an external Service, the value "template" means that the template's value is used. On the
-	// headless Service, the annotation has entries of the form <listener name>=template or <listener name>=listener.
+	// AnnotationPrecedence is set by Sluice on Services. It records whose value wins if a listener's configuration and a
+	// Service template set the same annotation or label. An external Service belongs to one listener, so its value is just
+	// "template" if the template wins. The headless Service keeps the record for all listeners, in case their Services are
+	// deleted, so its value is a list such as "outside=template legacy=listener".
 	AnnotationPrecedence = "sluice.dev/precedence"
 	// AnnotationAddressTypes on a broker's ConfigMap lists the types of the broker's external addresses, such as
 	// "ExternalIP/IPv4".
@@ -148,11 +150,12 @@ const (
 	AnnotationSluiceRebalance = "sluice.dev/rebalance"
 	// AnnotationDiskLimit on a Kafka is how full a reassignment may make a broker's disk, such as "90%". The default is 80%.
 	AnnotationDiskLimit = "sluice.dev/disk-limit"
-	// AnnotationRelieve on a KafkaRebalance of mode full is a disk usage limit, such as "85%". The rebalance then moves just
-	// enough replicas to bring the fullest disks below that limit.
+	// AnnotationRelieve on a KafkaRebalance of mode full asks to relieve the fullest disks. Its value is a disk usage limit,
+	// such as "85%", and the rebalance moves just enough replicas to bring these disks below that limit.
 	AnnotationRelieve = "sluice.dev/relieve"
-	// AnnotationBalance on a KafkaRebalance is the acceptable skew of disk usage between brokers, such as "4%". The skew is the
-	// standard deviation of disk usage divided by its mean: two disks that are 48% and 52% full have a skew of 4%.
+	// AnnotationBalance on a KafkaRebalance says how closely to balance the brokers. Its value is the acceptable skew of
+	// their disk usage, such as "4%". The skew is the standard deviation of disk usage divided by its mean: two disks that
+	// are 48% and 52% full have a skew of 4%.
 	AnnotationBalance = "sluice.dev/balance"
 	// AnnotationClusterID on a PersistentVolumeClaim is the ID of the Kafka cluster
 	// whose data is on its disk.
@@ -162,8 +165,8 @@ const (
 	AnnotationVolumeRemoved = "sluice.dev/volume-removed"
 	// AnnotationMetadataLog on a PersistentVolumeClaim is "true" if the volume holds the KRaft metadata log of its node.
 	AnnotationMetadataLog = "sluice.dev/metadata-log"
-	// AnnotationStart set to "true" on a Kafka pod lets a controller start without a metadata log. Set to "false", it
-	// keeps the Kafka process from starting, so that the node's files can be copied.
+	// AnnotationStart on a Kafka pod overrides whether the Kafka process may start. "true" lets a controller start even
+	// without a metadata log. "false" keeps the process from starting, so that the node's files can be copied.
 	AnnotationStart = "sluice.dev/start"
 	// AnnotationCordon on a Kafka lists the IDs of brokers to cordon. A cordoned broker gets no new replicas.
 	AnnotationCordon = "sluice.dev/cordon"
@@ -247,7 +250,8 @@ const FieldManager = "sluice"
 const (
 	ConditionReady    = "Ready"
 	ConditionNotReady = "NotReady"
-	// ConditionEvictionsWait on a Kafka says that its pods cannot be evicted safely, so node drains have to wait.
+	// ConditionEvictionsWait on a Kafka means "evictions have to wait": its pods cannot be evicted safely, which blocks the
+	// draining of Kubernetes nodes.
 	ConditionEvictionsWait        = "EvictionsWait"
 	ConditionWarning              = "Warning"
 	ConditionUnmanaged            = "Unmanaged"
@@ -287,9 +291,11 @@ const (
 	ReasonConfigHeldBack = "ConfigHeldBack"
 	// ReasonKafkaNotFound: the Kafka that LabelCluster names does not exist.
 	ReasonKafkaNotFound = "KafkaNotFound"
-	// ReasonUnmanagedConfig: the topic has configs that the resource lacks, and AnnotationUnmanagedConfig lists them.
+	// ReasonUnmanagedConfig: the topic has configs that spec.config lacks, and the user has told Sluice to leave them
+	// unchanged, with AnnotationUnmanagedConfig.
 	ReasonUnmanagedConfig = "UnmanagedConfig"
-	// ReasonKeptConfig: the topic has configs that the resource lacks, and AnnotationKeptConfig lists them.
+	// ReasonKeptConfig: the topic has configs that spec.config lacks, and Sluice itself has decided not to reset them. It
+	// lists them in AnnotationKeptConfig.
 	ReasonKeptConfig = "KeptConfig"
 	// ReasonReplicasChanging: the topic does not have the desired replication factor yet.
 	ReasonReplicasChanging = "ReplicasChanging"

@@ -10,6 +10,6 @@ const (
 	AnnotationReportsHealth = "sluice.dev/reports-health"
 )
 
-// AnnotationPolicies on the operator's pods holds the Helm value "policies": an administrator's own rules for KafkaTopics. The
-// pods mount the annotation as a file.
+// AnnotationPolicies on the operator's pods holds the Helm value "policies": an administrator's own rules for KafkaTopics. A
+// downward API volume provides the annotation's value to the operator as a file.
 const AnnotationPolicies = "sluice.dev/policies"

@@ -196,8 +196,8 @@ type SystemProperty struct {
 	Value string `json:"value,omitempty"`
 }
 
-// OtherTemplate is the template of the Entity Operator, Cruise Control or the Kafka Exporter. Their pods have no stable
-// identity, so they cannot have templated volumes.
+// OtherTemplate is the template of a Kafka's components other than its brokers and controllers: the Entity Operator, Cruise
+// Control or the Kafka Exporter. Their pods have no stable identity, so they cannot have templated volumes.
 type OtherTemplate struct {
 	// Pod customizes the component's pod.
 	// +optional
@@ -216,7 +216,8 @@ type OtherTemplate struct {
 	UserOperatorContainer *apiextensionsv1.JSON `json:"userOperatorContainer,omitempty"`
 }
 
-// OtherPodTemplate customizes a pod that cannot have templated volumes, such as Cruise Control's pod.
+// OtherPodTemplate customizes a pod other than a Kafka node or a Connect worker, such as Cruise Control's pod. Unlike with
+// PodTemplate, the pod cannot have templated volumes.
 type OtherPodTemplate struct {
 	// Metadata of the pod.
 	// +optional

@@ -15,8 +15,8 @@ func True(conditionType, reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: conditionType, Status: "True", Reason: reason, Message: message}
 }
 
-// Unready returns a Ready condition with the status False. By itself, it means that work is still in progress. To report a
-// failure, add the conditions of WithFault.
+// Unready returns a Ready condition with the status False. By itself, it means that work is still in progress. A failure is
+// reported with a separate condition of the type NotReady, which WithFault adds.
 func Unready(reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: apiv1.ConditionReady, Status: "False", Reason: reason, Message: message}
 }

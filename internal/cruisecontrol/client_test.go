@@ -97,7 +97,7 @@ func TestClosedAndResetConnectionsGiveTheSameErrorMessage(t *testing.T) {
 	}
 }
 
-func TestReasonParameterOfARequestCannotBeForgedThroughExcludedTopics(t *testing.T) {
+func TestExcludedTopicsCannotInjectAReasonParameterIntoTheURL(t *testing.T) {
 	query, _ := url.QueryUnescape(Request{Endpoint: Rebalance, Reason: "own", ExcludedTopics: "a&reason=forged\n"}.Query().Encode())
 	if got := reasonInURL.FindStringSubmatch("POST /rebalance?" + query)[1]; got != "own" {
 		t.Errorf("the reason is %q", got)

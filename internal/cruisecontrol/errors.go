@@ -44,6 +44,8 @@ var errorPatterns = []struct {
 	{regexp.MustCompile(`NotEnoughValidWindowsException:|load monitor is in`), ErrNotReady},
 	{regexp.MustCompile(`OngoingExecutionException:|an ongoing execution|are ongoing partition reassignments`), ErrBusy},
 	{regexp.MustCompile(`already \d+ active user tasks`), ErrTooManyRequests},
+	// A poll sends its task ID in the header User-Task-ID. Cruise Control calls that header unexpected if it does not know
+	// the ID, for example after a restart.
 	{regexp.MustCompile(`Unexpected header `), ErrForgotten},
 	{regexp.MustCompile(`Broker [\[\]\d, ]+ does not exist`), ErrUnknownBroker},
 	{regexp.MustCompile(`(IllegalArgument|OptimizationFailure|PatternSyntax)Exception:|Unable to change replication factor|` +

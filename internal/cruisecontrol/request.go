@@ -86,7 +86,8 @@ func (m Move) isInvalid() bool {
 
 var topicNamePattern = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
-// Summary has the totals of a proposal, which is the set of moves that Cruise Control has calculated.
+// Summary has the totals of a proposal, which is the set of moves that Cruise Control has calculated. RecentWindows is the
+// number of time windows of broker metrics that the proposal is based on.
 type Summary struct {
 	ReplicaMovements        int     `json:"numReplicaMovements"`
 	LeaderMovements         int     `json:"numLeaderMovements"`
@@ -101,7 +102,8 @@ type Summary struct {
 	ProvisionRecommendation string  `json:"provisionRecommendation"`
 }
 
-// BrokerLoad is the load of a broker. Rates are in KB per second.
+// BrokerLoad is the load of a broker. The field names are Cruise Control's, and rates are in KB per second. Nw stands for
+// network. PnwOutRate is the potential outbound rate, which the broker would have if all of its replicas were leaders.
 type BrokerLoad struct {
 	Broker                                                  int32
 	Host                                                    string

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 )
 
-func TestAnnotationsPageListsEveryAnnotationAndLabelInTheCode(t *testing.T) {
+func TestDocumentationListsEveryAnnotationAndLabelThatTheCodeUses(t *testing.T) {
 	const page = "docs/reference/annotations.md"
 	onPage, bySection := sets.New[string](), sets.New[string]()
 	for section := range strings.SplitSeq(read(t, page), "\n## ") {

@@ -33,7 +33,7 @@ import (
 //	refused without cert-manager
 //	                  the object that the rule refuses if cert-manager is not installed
 //	fixed             the object after the fix
-//	written           the object of a common mistake
+//	written           a faulty object as a user really wrote it, for the page "Common mistakes"
 //
 // Examples omit the fields that do not matter to the rule, and parseWithDefaults adds the required ones.
 type example struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestEveryRuleIsIndexedAndExplainedInPlainText(t *testing.T) {
+func TestExplainDescribesEveryRuleWithoutMarkdown(t *testing.T) {
 	t.Parallel()
 	index := read(t, "docs/reference/rules.md")
 	for _, d := range allRules() {

@@ -17,8 +17,8 @@ import (
 // mistake is an entry of the manual's page "Common mistakes": a faulty manifest that someone really wrote.
 //
 // Each mistake is a file in the folder mistakes. The file begins with comments that describe the mistake and say where it was
-// reported. The rest has the format of a rule's example (see the type example), with the faulty object under the comment "#
-// written".
+// reported. The rest has the format of a rule's example (see the type example), in which one YAML document is the faulty
+// object as the user wrote it. That document begins with the line "# written".
 type mistake struct {
 	example
 	// description is the first comment line of the file, in Markdown.
@@ -58,6 +58,8 @@ func (m mistake) refusalsAndWarnings(ctx context.Context) ([]validate.Message, e
 	return slices.DeleteFunc(messages, func(s validate.Message) bool { return s.Severity == validate.Note }), err
 }
 
+// mistakesIntroduction is the beginning of the page. The "join-" rules that it mentions check a Kafka together with its node
+// pools.
 const mistakesIntroduction = `<!-- Written by make generate from internal/rulesdoc/mistakes; do not edit. -->
 
 # Common mistakes

@@ -2,7 +2,7 @@ package rulesdoc
 
 import "testing"
 
-func TestEachManifestOnTheCommonMistakesPageGetsARefusalOrWarning(t *testing.T) {
+func TestEveryDocumentedMistakeCausesARefusalOrAWarning(t *testing.T) {
 	t.Parallel()
 	all, err := readMistakes()
 	if err != nil {

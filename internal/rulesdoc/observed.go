@@ -13,10 +13,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// splitExisting separates the existing objects of an example into the resources that users write, and the ConfigMap in which
-// the operator stores the observed state of the cluster. It returns the resources as YAML. The ConfigMap's format is internal,
-// so its content is returned as English sentences instead.
-func (e example) splitExisting() (resources, clusterDescription string, err error) {
+// existingResourcesAndClusterState separates the existing objects of an example into the resources that users write, and the
+// ConfigMap in which the operator stores the observed state of the cluster. It returns the resources as YAML. The ConfigMap's
+// format, which package facts defines, is internal, so its content is returned as English sentences instead.
+func (e example) existingResourcesAndClusterState() (resources, clusterDescription string, err error) {
 	for document := range strings.SplitSeq(e.existingYAML, "---\n") {
 		if !strings.HasPrefix(document, "kind: ConfigMap\n") {
 			appendDocument(&resources, document)
@@ -35,6 +35,7 @@ func (e example) splitExisting() (resources, clusterDescription string, err erro
 	return resources, clusterDescription, nil
 }
 
+// describeCluster describes the observed state of a Kafka cluster in English sentences.
 func describeCluster(c facts.Cluster) string {
 	text := "In this example, the cluster has " + describeBrokers(c.Brokers) + "."
 	for _, b := range c.Brokers {

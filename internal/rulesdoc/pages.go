@@ -199,7 +199,7 @@ func newRuleEntry(ctx context.Context, d rule.Description) (ruleEntry, error) {
 		return ruleEntry{}, err
 	}
 	e := ruleEntry{Description: d, example: parsed, page: pageOf(d)}
-	if e.resources, e.clusterDescription, err = e.splitExisting(); err != nil {
+	if e.resources, e.clusterDescription, err = e.existingResourcesAndClusterState(); err != nil {
 		return e, err
 	}
 	messages, err := e.validate(ctx, e.faultyYAML, rule.Options{})
@@ -234,11 +234,11 @@ func renderPage(title, name string, entries []ruleEntry) []byte {
 
 // describeResult returns the text for the column "Result" of the index.
 func (e ruleEntry) describeResult() string {
-	always := e.AlwaysEnforced != ""
+	isAlwaysEnforced := e.AlwaysEnforced != ""
 	switch {
-	case always && e.isRefused:
+	case isAlwaysEnforced && e.isRefused:
 		return "always refuses"
-	case always:
+	case isAlwaysEnforced:
 		return "warns; some values are always refused"
 	case e.isRefused:
 		return "refuses"
@@ -268,7 +268,9 @@ func (e ruleEntry) renderSection(scopeText string) string {
 	writeYAMLBlock(b, "Existing resources", e.resources)
 	writeYAMLBlock(b, "Before the update", e.beforeYAML)
 	switch {
-	case e.isDeletion && e.deletedKind != protection.KindPod: // the rule for pods refuses an annotation, not a deletion
+	// A pod is the exception. Its rule refuses the annotation strimzi.io/delete-pod-and-pvc, which asks Strimzi to delete the
+	// pod and its PVCs. That is validated as a deletion, but what the user applies is a manifest.
+	case e.isDeletion && e.deletedKind != protection.KindPod:
 		writeYAMLBlock(b, "Sluice refuses to delete this resource", e.faultyYAML)
 	case e.noCertManager:
 		writeYAMLBlock(b, "Without cert-manager, Sluice refuses this manifest", e.faultyYAML)

@@ -11,11 +11,11 @@ import (
 var markdownLink = regexp.MustCompile(`\[([^\[\]]+)\]\(([^)]+)\)`)
 
 // formatForTerminal converts the Markdown documentation of a validation rule to plain text for `sluice explain`. section must
-// have one line per paragraph. Paragraphs are wrapped, but YAML is not, so that it can be copied. The text ends with a list of
-// links: first address, the link to the section itself, and then the targets of the links within the section.
-func formatForTerminal(section, address string) string {
+// have one line per paragraph. Paragraphs are wrapped, but YAML is not, so that it can be copied. The text ends with a list
+// of links. The first is sectionURL, which points to the section itself. The others are the links within the section.
+func formatForTerminal(section, sectionURL string) string {
 	var page words.Page
-	targets := []string{address}
+	targets := []string{sectionURL}
 	language := ""
 	for line := range strings.SplitSeq(strings.TrimSpace(section), "\n") {
 		switch {

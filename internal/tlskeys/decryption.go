@@ -102,7 +102,7 @@ func (d *keyDeriver) decryptLegacy(e encryptedData, p password) ([]byte, error) 
 	if !isPKCS12Cipher && digest == nil || !decodeASN1(e.Algorithm.Parameters.FullBytes, &params) {
 		return nil, unsupportedAlgorithmError(e.Algorithm)
 	}
-	if err := d.countIterations(params.Iterations); err != nil {
+	if err := d.addIterationsWithinLimit(params.Iterations); err != nil {
 		return nil, err
 	}
 	if isPKCS12Cipher {

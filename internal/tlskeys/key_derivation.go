@@ -29,8 +29,8 @@ var errTooManyIterations = errors.New("needs too many iterations to check its pa
 // keyDeriver derives keys from passwords for one file, and counts the iterations to enforce maxIterationsPerFile.
 type keyDeriver struct{ totalIterations int }
 
-// countIterations adds iterations to the file's total, or returns an error if that would exceed a limit.
-func (d *keyDeriver) countIterations(iterations int) error {
+// addIterationsWithinLimit adds iterations to the file's total, or returns an error if that would exceed a limit.
+func (d *keyDeriver) addIterationsWithinLimit(iterations int) error {
 	if iterations < 1 {
 		return ErrFormat
 	}
@@ -110,8 +110,8 @@ func hashRepeatedly(h hash.Hash, data []byte, times int) []byte {
 	return data
 }
 
-// pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018). Derivation is the algorithm that derives the key. Use is
-// the algorithm that uses the key: a cipher for PBES2, and an HMAC for PBMAC1.
+// pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018). Derivation is the algorithm that derives the key.
+// CipherOrHMAC is the algorithm that uses the key: a cipher for PBES2, and an HMAC for PBMAC1.
 type pbkdf2Scheme struct{ Derivation, Use pkix.AlgorithmIdentifier }
 
 const oidPBKDF2 = "1.2.840.113549.1.5.12"
@@ -126,7 +126,10 @@ var hmacDigestsByOID = map[string]func() hash.Hash{
 	"1.2.840.113549.2.11": sha512.New,
 }
 
-// derivePBKDF2 derives a key of the given size. If size is zero, it uses the size in the algorithm's parameters.
+// keySizeFromParameters tells derivePBKDF2 to take the key size from the algorithm's parameters.
+const keySizeFromParameters = 0
+
+// derivePBKDF2 derives a key of the given size in bytes, which may be keySizeFromParameters.
 func (d *keyDeriver) derivePBKDF2(algorithm pkix.AlgorithmIdentifier, p password, size int) ([]byte, error) {
 	var parameters struct {
 		Salt       []byte
@@ -141,13 +144,13 @@ func (d *keyDeriver) derivePBKDF2(algorithm pkix.AlgorithmIdentifier, p password
 	if digest == nil {
 		return nil, unsupportedAlgorithmError(parameters.HMAC)
 	}
-	if size == 0 {
+	if size == keySizeFromParameters {
 		// The file chooses the size here, so limit it: a short key could be guessed, and a long key multiplies the work.
 		if size = parameters.Size; size < sha1.Size || size > sha512.Size {
 			return nil, ErrFormat
 		}
 	}
-	if err := d.countIterations(parameters.Iterations); err != nil {
+	if err := d.addIterationsWithinLimit(parameters.Iterations); err != nil {
 		return nil, err
 	}
 	return pbkdf2.Key(digest, p.text, parameters.Salt, parameters.Iterations, size)

@@ -64,7 +64,7 @@ func (d *keyDeriver) macMatches(mac pkcs12MAC, authenticatedData []byte, p passw
 func (d *keyDeriver) deriveMACKey(mac pkcs12MAC, p password) (digest func() hash.Hash, key []byte, err error) {
 	algorithm := mac.Digest.Algorithm
 	if digest = macDigestsByOID[algorithm.Algorithm.String()]; digest != nil {
-		if err := d.countIterations(mac.Iterations); err != nil {
+		if err := d.addIterationsWithinLimit(mac.Iterations); err != nil {
 			return nil, nil, err
 		}
 		return digest, derivePKCS12(digest, purposeMAC, p, legacyKDFParams{mac.Salt, mac.Iterations}, digest().Size()), nil
@@ -76,6 +76,6 @@ func (d *keyDeriver) deriveMACKey(mac pkcs12MAC, p password) (digest func() hash
 	if digest = hmacDigestsByOID[scheme.Use.Algorithm.String()]; digest == nil {
 		return nil, nil, unsupportedAlgorithmError(scheme.Use)
 	}
-	key, err = d.derivePBKDF2(scheme.Derivation, p, 0)
+	key, err = d.derivePBKDF2(scheme.Derivation, p, keySizeFromParameters)
 	return digest, key, err
 }

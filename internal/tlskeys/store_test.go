@@ -187,13 +187,13 @@ func TestDamagedAndUnsupportedKeyStoresAreRejected(t *testing.T) {
 	}
 }
 
-func TestKeyDerivationIterationsAreLimitedPerFile(t *testing.T) {
+func TestKeyStoreIsRejectedIfItNeedsTooManyHashIterationsInTotal(t *testing.T) {
 	t.Parallel()
 	var d keyDeriver
-	if err := errors.Join(d.countIterations(maxIterations), d.countIterations(maxIterations), d.countIterations(maxIterations)); err != nil {
+	if err := errors.Join(d.addIterationsWithinLimit(maxIterations), d.addIterationsWithinLimit(maxIterations), d.addIterationsWithinLimit(maxIterations)); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.countIterations(1); !errors.Is(err, errTooManyIterations) {
+	if err := d.addIterationsWithinLimit(1); !errors.Is(err, errTooManyIterations) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -41,7 +41,7 @@ func quoteForShell(word string) string {
 	switch {
 	case shellSafeWord.MatchString(word):
 		return word
-	case Line(word) == word:
+	case Line(word) == word: // nothing in the word has to be escaped for printing
 		return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
 	// The word has characters that are unsafe to print, so use $'...' quoting, which allows octal escapes. Quotes inside the

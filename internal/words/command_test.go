@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAShellReadsEachWordOfACommandAsOneArgument(t *testing.T) {
+func TestQuotingKeepsEachWordASingleShellArgument(t *testing.T) {
 	for _, word := range []string{
 		"plain", "", "a b", "a; echo hello #", `C:\plans\a.json`, "it's", "$(id)`id`$HOME", "*", "~", "=ls", "{a,b}", "!!", "é 日本",
 		"two\nlines", "\x1b[2J'; echo hello; '", "\xff1", "\u202egnp", "##[error]", "::error::",

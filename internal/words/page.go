@@ -11,7 +11,9 @@ import (
 func Wrap(firstPrefix, laterPrefix, text string, width int) string {
 	fields := strings.Fields(text)
 	for i := range fields {
-		fields[i] = Line(fields[i]) // any word may start a line, where GitHub Actions reads "::" as a command
+		// The output may go to a GitHub Actions log, where a line that begins with "::" is run as a command. Line escapes a
+		// leading "::". It is applied to each word, because wrapping can put any word at the start of a line.
+		fields[i] = Line(fields[i])
 	}
 	return strings.Join(wrapFields(firstPrefix, laterPrefix, fields, width), "\n") + "\n"
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-func TestCountsListsAndLongStringsAreFormattedCompactlyForMessages(t *testing.T) {
+func TestMessagesShowNumbersAndLongValuesInCompactForm(t *testing.T) {
 	for name, c := range map[string]struct{ got, want string }{
 		"none is plural":             {words.Count(0, "broker"), "0 brokers"},
 		"one is singular":            {words.Count(int64(1), "broker"), "1 broker"},

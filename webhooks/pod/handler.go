@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// handler answers the admission requests for new pods. If a pod mounts a volume that it does not have, the handler adds the
-// pod's templated volumes, which are volumes with placeholders such as {nodeId}.
+// handler answers the admission requests for new pods. If a volumeMount of a pod has no entry in spec.volumes, the handler
+// adds the pod's templated volumes, which are volumes with placeholders such as {nodeId}.
 //
 // The handler never refuses a pod because of its contents, because a crashed broker could then not start again. If the handler
 // cannot determine the volumes, it answers with status 503, so that the pod's creator tries again.
@@ -48,7 +48,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 		logger.Info("Allowing an object that is not a pod", "reason", err.Error())
 		return allowPod("not a pod that can be completed", resource.Warning("spec", "no templated volumes added: "+err.Error()))
 	}
-	if len(podvolumes.Dangling(pod)) == 0 { // a dangling mount names a volume that the pod lacks
+	if len(podvolumes.Dangling(pod)) == 0 { // a dangling volumeMount has no entry in spec.volumes
 		return allowPod("every mount names a volume")
 	}
 	resource.Name = cmp.Or(pod.Name, pod.GenerateName) // the API server generates a name only after this webhook
@@ -61,6 +61,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 		logger.Error(err, "Asking the pod's creator to try again", "pod", pod.Name)
 		return refuseAsUnavailable(fmt.Errorf("completing the volumes of pod %s: %w; try again", pod.Name, err))
 	}
+	// A mount is outdated if it was removed, together with its volume, from the template of the pod's owner.
 	logger.V(1).Info("Decided on the pod's volumes", "pod", pod.Name, "reason", plan.Reason,
 		"added", len(plan.Add), "outdatedMounts", len(plan.Outdated))
 	return respond(resource, pod, plan)

@@ -16,10 +16,11 @@ import (
 // webhookPath is where the manager's webhook server serves the handler.
 const webhookPath = "/mutate-pod"
 
-// Add registers the pod webhook by calling serve. The webhook adds templated volumes, which have placeholders such as {nodeId},
-// to new pods. Add also starts the informers for the resources that define these volumes, so that the manager's cache is synced
-// when the first pod arrives.
-func Add(mgr ctrl.Manager, serve func(path, kind string, h admission.Handler)) error {
+// Add registers the pod webhook, which adds templated volumes (volumes with placeholders such as {nodeId}) to new pods.
+// registerHandler must add a handler to the webhook server at a path, and use kind to label the handler's metrics. Add also
+// starts the informers for the resources that define these volumes, so that the manager's cache is synced when the first pod
+// arrives.
+func Add(mgr ctrl.Manager, registerHandler func(path, kind string, h admission.Handler)) error {
 	for _, owner := range []client.Object{
 		&apiv1.Kafka{}, &apiv1.KafkaNodePool{}, &apiv1.KafkaConnect{}, &apiv1.KafkaMirrorMaker2{},
 	} {
@@ -29,6 +30,6 @@ func Add(mgr ctrl.Manager, serve func(path, kind string, h admission.Handler)) e
 			return fmt.Errorf("watching %T for the pod webhook: %w", owner, err)
 		}
 	}
-	serve(webhookPath, "Pod", newHandler(mgr.GetCache(), mgr.GetAPIReader()))
+	registerHandler(webhookPath, "Pod", newHandler(mgr.GetCache(), mgr.GetAPIReader()))
 	return nil
 }

@@ -17,9 +17,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// respond admits a pod with a minimal JSON patch. plan lists the volumes to add to the pod, and the outdated mounts to replace
-// or remove. The patch is built by hand instead of by a diff against the decoded pod. Decoding drops the fields of newer
-// Kubernetes versions, so a diff would remove them from the pod.
+// respond admits a pod with a minimal JSON patch. plan lists the volumes to add to the pod, and the outdated mounts to
+// replace or remove. resource is the pod's kind, namespace and name, which are added to each warning. The patch is built by
+// hand instead of by a diff against the decoded pod. Decoding drops the fields of newer Kubernetes versions, so a diff would
+// remove them from the pod.
 func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {

@@ -104,7 +104,8 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 	}
 	// Rotate through the pods, as a Service does, because the previous pod may have failed.
 	pod := &pods[int(h.roundRobinCounter.Add(1))%len(pods)]
-	port, encrypted := portAtTLSStage(port, brokerconfig.EncryptionOf(pod))
+	// A cluster migrates to TLS in stages. The stage that this pod has reached decides on the port, and whether it uses TLS.
+	port, encrypted := portForMigrationStage(port, brokerconfig.EncryptionOf(pod))
 	found := transport.Host{IP: pod.Status.PodIP, Port: port}
 	if encrypted {
 		found.TLS, err = h.certificates.currentTLSSettings(ctx)
@@ -121,8 +122,8 @@ type podSelector struct {
 //   - POD.HEADLESS-SERVICE.NAMESPACE.svc selects one pod.
 //   - HEADLESS-SERVICE.NAMESPACE.svc and BOOTSTRAP-SERVICE.NAMESPACE.svc select any broker.
 //
-// A name may end in the cluster domain. The port needs no translation, because these Services use the same ports as the pods
-// (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster).
+// A name may end in the cluster domain. Bypassing these Services needs no mapping from a Service port to a targetPort,
+// because the two are equal (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster).
 func (h *Hosts) parseHost(host string) (podSelector, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return podSelector{ip: ip.String()}, nil

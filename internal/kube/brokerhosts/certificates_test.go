@@ -111,7 +111,7 @@ func TestLastValidCertificatesAreUsedUntilTheyExpire(t *testing.T) {
 	}
 }
 
-func TestErrorSuggestsAHelmValueIfReadingTheCertificateIsForbidden(t *testing.T) {
+func TestErrorSuggestsHelmValuesWhenTheOperatorCannotReadItsClientCertificate(t *testing.T) {
 	h := hostsOf(newTestCluster(t, "k").objects()...)
 	h.certificates.apiReader = interceptor.NewClient(h.apiReader.(client.WithWatch), interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, k client.ObjectKey, o client.Object, opts ...client.GetOption) error {

@@ -16,19 +16,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// portAtTLSStage returns the port at which the operator reaches a node's control plane or replication listener, and reports
+// portForMigrationStage returns the port at which the operator reaches a node's control plane or replication listener, and reports
 // whether the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned unchanged.
 //
-// A cluster migrates from plaintext to TLS in stages, with a rolling restart for each stage. In the middle, at the stage
-// TemporaryUsed, the nodes start to talk to each other on temporary TLS ports. The result depends on the node's stage:
+// A cluster migrates from plaintext to TLS in stages, with a rolling restart for each stage. The values of
+// brokerconfig.Encryption are these stages, in order. In the middle, at the stage TemporaryUsed, the nodes connect to each
+// other on temporary TLS ports. The result depends on the node's stage:
 //   - Before TemporaryUsed: the usual port without TLS. The operator needs no certificate, because ACLs are not enforced yet.
 //   - At TemporaryUsed: the temporary port with TLS.
 //   - After TemporaryUsed: the usual port with TLS.
 //
 // A broker's metadata lists only the brokers that also have the listener on which the request arrived (KRaftMetadataCache in
-// Kafka). During a rolling restart, the other brokers may be one stage behind or ahead. The operator therefore uses the
-// temporary ports only at TemporaryUsed, because they are also open in the stages just before and after it.
-func portAtTLSStage(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
+// Kafka). During a rolling restart, the other brokers may be one stage behind or ahead. So the operator may use a temporary
+// port only if it is open in both neighboring stages too. That is true only at TemporaryUsed.
+func portForMigrationStage(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
 	for usual, temporary := range map[int]int{
 		brokerconfig.ControlPlanePort: brokerconfig.TemporaryControlPlanePort,
 		brokerconfig.ReplicationPort:  brokerconfig.TemporaryReplicationPort,

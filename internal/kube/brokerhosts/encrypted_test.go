@@ -22,7 +22,7 @@ func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
 	}
 }
 
-func TestHostLookupReturnsTheOpenPortThroughoutTheMigrationToTLS(t *testing.T) {
+func TestLookupReturnsThePortThatABrokerListensOnDuringMigrationToTLS(t *testing.T) {
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryOpened)),
@@ -62,7 +62,7 @@ func TestOperatorUsesAListenerThatAllNodesHaveDuringTheMigrationToTLS(t *testing
 	}
 	for e := brokerconfig.Plain; e <= brokerconfig.Encrypted; e++ {
 		for _, of := range []int{brokerconfig.ControlPlanePort, brokerconfig.ReplicationPort} {
-			port, encrypted := portAtTLSStage(strconv.Itoa(of), e)
+			port, encrypted := portForMigrationStage(strconv.Itoa(of), e)
 			number, _ := strconv.ParseInt(port, 10, 64)
 			name := brokerconfig.ListenerNames(options(e)["listeners"])[number]
 			protocol := map[bool]string{false: "PLAINTEXT", true: "SSL"}[encrypted]
@@ -83,7 +83,7 @@ func TestOperatorUsesAListenerThatAllNodesHaveDuringTheMigrationToTLS(t *testing
 
 var authorizing = &apiv1.Kafka{Spec: apiv1.KafkaSpec{Kafka: apiv1.KafkaClusterSpec{Authorization: &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}}}}
 
-func TestOperatorNeverUsesPlaintextAfterAPodIsReplacedByAnEncryptedPod(t *testing.T) {
+func TestOperatorNeverUsesPlaintextOnceABrokerPodHasTLSEnabled(t *testing.T) {
 	plain, cluster := aPod("k-brokers-0", "10.0.0.10"), newTestCluster(t, "k")
 	h := hostsOf(plain)
 	const host = "k-brokers-0.k-kafka-brokers.ns.svc"
@@ -108,7 +108,7 @@ func TestOperatorNeverUsesPlaintextAfterAPodIsReplacedByAnEncryptedPod(t *testin
 	}
 }
 
-func TestClusterIsEncryptedOnlyWhenAllBrokersAre(t *testing.T) {
+func TestClusterCountsAsEncryptedOnlyWhenAllBrokersUseTLS(t *testing.T) {
 	k := types.NamespacedName{Namespace: "ns", Name: "k"}
 	controller := label(apiv1.LabelBrokerRole, "false")
 	for name, test := range map[string]struct {

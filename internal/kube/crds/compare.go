@@ -26,8 +26,8 @@ const (
 	actionReplace action = "replace"
 	// actionUpToDate means that the CRD is Sluice's own and needs no change.
 	actionUpToDate action = "keep"
-	// actionSkipForeign means that somebody else, or a newer version of Sluice, wrote the CRD, so it must not be changed.
-	actionSkipForeign action = "leave"
+	// actionSkipOwnedByOthers means that somebody else, or a newer version of Sluice, wrote the CRD, so it must not be changed.
+	actionSkipOwnedByOthers action = "leave"
 )
 
 // decideAction returns what to do about a CRD, and why. revision is the revision of the desired CRD. observed is nil if the
@@ -54,14 +54,14 @@ func decideAction(desired, observed *apiextensionsv1.CustomResourceDefinition, r
 	case isFromOldChart(observed):
 		return actionReplace, "an earlier chart of Sluice created it", nil
 	case !hasValidAnnotation:
-		return actionSkipForeign, "Sluice did not create it", nil
+		return actionSkipOwnedByOthers, "Sluice did not create it", nil
 	case writtenDigest != observedDigest:
-		return actionSkipForeign, "it was changed after Sluice wrote it", nil
+		return actionSkipOwnedByOthers, "it was changed after Sluice wrote it", nil
 	case observedDigest == desiredDigest:
 		return actionUpToDate, "it is up to date", nil
 	case writtenRevision > revision:
 		// This happens during a rolling update of the operator, and after a rollback.
-		return actionSkipForeign, "a newer version of Sluice wrote it", nil
+		return actionSkipOwnedByOthers, "a newer version of Sluice wrote it", nil
 	default:
 		return actionReplace, "an earlier version of Sluice wrote it", nil
 	}

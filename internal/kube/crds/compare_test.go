@@ -46,19 +46,19 @@ func TestOnlyCRDsFromEarlierVersionsOfSluiceAreReplaced(t *testing.T) {
 		reason   string
 	}{
 		"there is none":                            {nil, actionCreate, "it is missing"},
-		"Strimzi's":                                {appliedOver(crd("", nil)), actionSkipForeign, "Sluice did not create it"},
-		"printed by sluice crds and applied":       {crd("old", map[string]string{"helm.sh/resource-policy": "keep"}), actionSkipForeign, "Sluice did not create it"},
+		"Strimzi's":                                {appliedOver(crd("", nil)), actionSkipOwnedByOthers, "Sluice did not create it"},
+		"printed by sluice crds and applied":       {crd("old", map[string]string{"helm.sh/resource-policy": "keep"}), actionSkipOwnedByOthers, "Sluice did not create it"},
 		"written by this revision":                 {writtenBy(t, 3, "new", nil), actionUpToDate, "it is up to date"},
 		"the same since an earlier revision":       {writtenBy(t, 1, "new", nil), actionUpToDate, "it is up to date"},
 		"written by an earlier revision":           {writtenBy(t, 2, "old", nil), actionReplace, "an earlier version of Sluice wrote it"},
-		"written by a newer revision":              {writtenBy(t, 4, "newer", nil), actionSkipForeign, "a newer version of Sluice wrote it"},
-		"ours, and Strimzi's applied over it":      {appliedOver(writtenBy(t, 2, "old", nil)), actionSkipForeign, "it was changed after Sluice wrote it"},
-		"an annotation that makes no sense":        {crd("old", map[string]string{annotationRevision: "x"}), actionSkipForeign, "Sluice did not create it"},
+		"written by a newer revision":              {writtenBy(t, 4, "newer", nil), actionSkipOwnedByOthers, "a newer version of Sluice wrote it"},
+		"ours, and Strimzi's applied over it":      {appliedOver(writtenBy(t, 2, "old", nil)), actionSkipOwnedByOthers, "it was changed after Sluice wrote it"},
+		"an annotation that makes no sense":        {crd("old", map[string]string{annotationRevision: "x"}), actionSkipOwnedByOthers, "Sluice did not create it"},
 		"from the chart":                           {chart("old"), actionReplace, "an earlier chart of Sluice created it"},
 		"from the chart, as it would be now":       {chart("new"), actionReplace, "an earlier chart of Sluice created it"},
 		"from the chart, and taken over":           {writtenBy(t, 3, "new", chart("old")), actionUpToDate, "it is up to date"},
-		"from the chart, with Strimzi's over it":   {appliedOver(chart("old")), actionSkipForeign, "Sluice did not create it"},
-		"taken over from the chart, now Strimzi's": {appliedOver(writtenBy(t, 3, "new", chart("old"))), actionSkipForeign, "it was changed after Sluice wrote it"},
+		"from the chart, with Strimzi's over it":   {appliedOver(chart("old")), actionSkipOwnedByOthers, "Sluice did not create it"},
+		"taken over from the chart, now Strimzi's": {appliedOver(writtenBy(t, 3, "new", chart("old"))), actionSkipOwnedByOthers, "it was changed after Sluice wrote it"},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -29,9 +29,9 @@ const (
 	fieldManager = "sluice"
 )
 
-// errMayNotCreateCRD means that a CRD is not served, and that the operator may not create it. It is not retried, because somebody
-// else manages the CRDs in that case.
-var errMayNotCreateCRD = errors.New("not served, and the operator has no right to create CRDs: run " +
+// errNoPermissionToCreateCRD means that a CRD is not served, and that the operator has no permission to create it. It is not
+// retried, because somebody else manages the CRDs in that case.
+var errNoPermissionToCreateCRD = errors.New("not served, and the operator has no right to create CRDs: run " +
 	"`sluice crds | kubectl apply --server-side -f -`, or install the chart with crds.install=true")
 
 // Install creates the CRDs that are missing, replaces those that an earlier version of Sluice created, and waits until the API
@@ -53,7 +53,7 @@ func Install(ctx context.Context, c client.Client) error {
 			case ctx.Err() == nil || problems[crd.Name] == nil:
 				problems[crd.Name] = err
 			}
-			return err == nil || errors.Is(err, errMayNotCreateCRD)
+			return err == nil || errors.Is(err, errNoPermissionToCreateCRD)
 		})
 		return len(pending) == 0, nil
 	})
@@ -69,7 +69,7 @@ func Check(mapper meta.RESTMapper) error {
 	problems := map[string]error{}
 	for _, crd := range all {
 		if !isServed(mapper, crd) {
-			problems[crd.Name] = errMayNotCreateCRD
+			problems[crd.Name] = errNoPermissionToCreateCRD
 		}
 	}
 	return joinProblems(problems)
@@ -99,7 +99,7 @@ func ensureServed(ctx context.Context, c client.Client, desired *apiextensionsv1
 		if isServed(c.RESTMapper(), desired) {
 			return nil
 		}
-		return errMayNotCreateCRD
+		return errNoPermissionToCreateCRD
 	case apierrors.IsNotFound(err):
 		observed = nil
 	case err != nil:
@@ -119,7 +119,7 @@ func ensureServed(ctx context.Context, c client.Client, desired *apiextensionsv1
 	if !isServed(c.RESTMapper(), desired) {
 		return errors.New(explainWhyNotServed(observed))
 	}
-	if act == actionSkipForeign {
+	if act == actionSkipOwnedByOthers {
 		log.Info("Left a CRD as it is")
 		return nil
 	}

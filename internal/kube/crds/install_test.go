@@ -123,7 +123,7 @@ func TestInstallNamesAllMissingCRDsInOneError(t *testing.T) {
 	}
 }
 
-func TestPrintWritesTheSameCRDsThatInstallCreates(t *testing.T) {
+func TestPrintedManifestsContainEveryCRD(t *testing.T) {
 	var out bytes.Buffer
 	if err := Print(&out); err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestPrintWritesTheSameCRDsThatInstallCreates(t *testing.T) {
 			t.Errorf("%s is not printed", crd.Name)
 		}
 		// Sluice leaves a CRD alone if someone else applied it from the printed manifests.
-		if act, reason, err := decideAction(crd, crd, revision+1); err != nil || act != actionSkipForeign {
+		if act, reason, err := decideAction(crd, crd, revision+1); err != nil || act != actionSkipOwnedByOthers {
 			t.Errorf("%s as printed: %s since %s (%v), want it left alone", crd.Name, act, reason, err)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 )
 
 // Once keeps a controller from recording the same Event on every reconciliation while a problem lasts. It stores the last
-// reported state of each subject. For example, the subject (of type K) can be the reason of an Event, and the state its
-// message. The zero value is ready to use, and is safe for concurrent use.
+// reported state of each subject. For example, the subject (of type K) can be an Event's reason, and the state can be that
+// Event's message. The zero value is ready to use, and is safe for concurrent use.
 type Once[K comparable] struct {
 	mu     sync.Mutex
 	states map[K]string

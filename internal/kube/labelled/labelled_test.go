@@ -110,7 +110,7 @@ func (e *env) get(name string) (string, error) {
 	return cm.Data["text"], err
 }
 
-func TestListIsFetchedFromTheAPIServerAgainOnlyAfterAnObjectChanges(t *testing.T) {
+func TestReaderListsConfigMapsFromTheAPIServerAgainOnlyWhenOneChanges(t *testing.T) {
 	e, ofCluster := newEnv(t), client.MatchingLabels{apiv1.LabelCluster: "c"}
 	e.wantList(ofCluster, "", 0)
 	a := e.create("a", "1")
@@ -160,7 +160,7 @@ func TestObjectIsFetchedFromTheAPIServerAgainOnlyAfterItChanges(t *testing.T) {
 	want("2", 4)
 }
 
-func TestResponseCacheStaysWithinItsSizeLimit(t *testing.T) {
+func TestReaderLimitsTheMemoryUsedByCachedConfigMaps(t *testing.T) {
 	e, text := newEnv(t), strings.Repeat("x", 1<<20)
 	for i := range maxCachedBytes>>20 + 2 {
 		if got, err := e.get(e.create(fmt.Sprint("c", i), text).Name); got != text || err != nil {

@@ -18,7 +18,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stubLabels are the only labels that a stub keeps, because an object can have any number of labels.
+// stubLabels are the only labels that a stub keeps, because an object can have any number of labels. LabelFacts marks the
+// ConfigMap in which the operator publishes the observed state of a Kafka cluster.
 var stubLabels = []string{apiv1.LabelCluster, apiv1.LabelManagedBy, apiv1.LabelComponentType, apiv1.LabelFacts}
 
 // Stub is an informer transform. It keeps only an object's name, namespace, UID and resource version, and the labels by which

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 )
 
-func TestRecreatedOrForgottenKubernetesObjectStartsWithEmptyState(t *testing.T) {
+func TestStoreResetsItsValueWhenTheObjectIsRecreatedOrForgetIsCalled(t *testing.T) {
 	var store perobject.Store[int]
 	count := func(namespace string, uid types.UID, want int) {
 		t.Helper()

@@ -36,5 +36,6 @@ func New(opts options.Log, out io.Writer) (logr.Logger, error) {
 	}
 	core := zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(out)), level)
 	log := zapr.NewLogger(zap.New(core, zap.ErrorOutput(zapcore.Lock(os.Stderr))))
-	return log.WithSink(terminatingNamespaceSink{log.GetSink()}), nil
+	// Errors about creating an object in a namespace that is being deleted are unavoidable, so they are logged as info.
+	return log.WithSink(namespaceDeletionErrorFilter{log.GetSink()}), nil
 }

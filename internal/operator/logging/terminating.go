@@ -6,13 +6,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// terminatingNamespaceSink is a log sink that lowers one kind of error to the info level: the API server refused to create an
+// namespaceDeletionErrorFilter is a log sink that lowers one kind of error to the info level: the API server refused to create an
 // object because its namespace is being deleted. The operator cannot avoid this error, because client-go sends Events in the
 // background. The text of a refused Event is not lost, because client-go includes the whole Event in the log entry.
-type terminatingNamespaceSink struct{ logr.LogSink }
+type namespaceDeletionErrorFilter struct{ logr.LogSink }
 
 // Error implements logr.LogSink.
-func (s terminatingNamespaceSink) Error(err error, message string, keysAndValues ...any) {
+func (s namespaceDeletionErrorFilter) Error(err error, message string, keysAndValues ...any) {
 	switch {
 	case !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		s.LogSink.Error(err, message, keysAndValues...)
@@ -22,11 +22,11 @@ func (s terminatingNamespaceSink) Error(err error, message string, keysAndValues
 }
 
 // WithName implements logr.LogSink.
-func (s terminatingNamespaceSink) WithName(name string) logr.LogSink {
-	return terminatingNamespaceSink{s.LogSink.WithName(name)}
+func (s namespaceDeletionErrorFilter) WithName(name string) logr.LogSink {
+	return namespaceDeletionErrorFilter{s.LogSink.WithName(name)}
 }
 
 // WithValues implements logr.LogSink.
-func (s terminatingNamespaceSink) WithValues(keysAndValues ...any) logr.LogSink {
-	return terminatingNamespaceSink{s.LogSink.WithValues(keysAndValues...)}
+func (s namespaceDeletionErrorFilter) WithValues(keysAndValues ...any) logr.LogSink {
+	return namespaceDeletionErrorFilter{s.LogSink.WithValues(keysAndValues...)}
 }

@@ -79,6 +79,7 @@ func NewCluster(reg prometheus.Registerer) *Cluster {
 		}, clusterLabels()),
 		nodes:           gauge("sluice_cluster_nodes", "Desired number of nodes of the cluster."),
 		cordonedBrokers: gauge("sluice_cluster_cordoned_brokers", "Brokers that should get no new replicas."),
+		// A broker is "held" while a scale-down waits to remove it.
 		brokersAwaitingRemoval: gauge("sluice_cluster_held_brokers",
 			"Brokers whose removal waits because they are not known to be empty."),
 		drainingBrokers: gauge("sluice_cluster_draining_brokers", "Brokers whose replicas are being moved away."),
@@ -120,12 +121,12 @@ func (m *Cluster) Unregistered(namespace, cluster string) {
 
 // Brokers records the desired number of nodes, and the number of brokers in each of these states:
 //   - cordoned brokers get no new replicas.
-//   - held brokers are not removed yet, because they are not known to be empty.
+//   - brokers awaiting removal are held back from a scale-down, because they are not known to be empty.
 //   - draining brokers are having their replicas moved away.
-func (m *Cluster) Brokers(namespace, cluster string, nodes, cordoned, held, draining int) {
+func (m *Cluster) Brokers(namespace, cluster string, nodes, cordoned, awaitingRemoval, draining int) {
 	m.nodes.WithLabelValues(namespace, cluster).Set(float64(nodes))
 	m.cordonedBrokers.WithLabelValues(namespace, cluster).Set(float64(cordoned))
-	m.brokersAwaitingRemoval.WithLabelValues(namespace, cluster).Set(float64(held))
+	m.brokersAwaitingRemoval.WithLabelValues(namespace, cluster).Set(float64(awaitingRemoval))
 	m.drainingBrokers.WithLabelValues(namespace, cluster).Set(float64(draining))
 }
 

@@ -41,7 +41,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 			Help:    "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
 		}, []string{"namespace", "cluster", "api", "result"}),
-		traffic: newClusterCollector(reg, brokerTraffic, partitionTraffic, trafficWindow, trafficWindowEnd, trafficBlindSpot),
+		traffic: newClusterCollector(reg, brokerTraffic, partitionTraffic, trafficWindow, trafficWindowEnd, trafficInaccuracyReason),
 		health:  newClusterCollector(reg, healthState, healthProblem, healthPartitions, healthDiskUsed),
 	}
 }

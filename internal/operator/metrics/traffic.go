@@ -17,11 +17,11 @@ const (
 )
 
 var (
-	brokerTraffic    = clusterDesc("sluice_traffic_broker_bytes_per_second", "Traffic of a broker, by direction (in, leader_in, out).", "broker", "direction")
-	partitionTraffic = clusterDesc("sluice_traffic_partition_bytes_per_second", "Traffic of the busiest partitions, by direction (in, out).", "topic", "partition", "direction")
-	trafficWindow    = clusterDesc("sluice_traffic_window_seconds", "Length of the time that the traffic is the mean of.")
-	trafficWindowEnd = clusterDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time that the traffic is the mean of.")
-	trafficBlindSpot = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
+	brokerTraffic           = clusterDesc("sluice_traffic_broker_bytes_per_second", "Traffic of a broker, by direction (in, leader_in, out).", "broker", "direction")
+	partitionTraffic        = clusterDesc("sluice_traffic_partition_bytes_per_second", "Traffic of the busiest partitions, by direction (in, out).", "topic", "partition", "direction")
+	trafficWindow           = clusterDesc("sluice_traffic_window_seconds", "Length of the time that the traffic is the mean of.")
+	trafficWindowEnd        = clusterDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time that the traffic is the mean of.")
+	trafficInaccuracyReason = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
 
 // Traffic exports a measurement of a cluster's traffic, which the rebalance controller takes. The traffic of a partition is
@@ -31,9 +31,9 @@ func (m *Rebalance) Traffic(namespace, cluster string, measurement *traffic.Meas
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(trafficWindow, measurement.Window.Length().Seconds())
 	series.add(trafficWindowEnd, float64(measurement.Window.To.Unix()))
-	// A blind spot is a reason why the measurement may miss some traffic, or have it wrong.
+	// Each entry of BlindSpots is a reason why the measurement may miss some traffic, or have it wrong.
 	for _, spot := range measurement.BlindSpots {
-		series.add(trafficBlindSpot, 1, spot.Reason)
+		series.add(trafficInaccuracyReason, 1, spot.Reason)
 	}
 	brokers := measurement.ByBroker(registration, partitions)
 	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxExportedBrokers)] {

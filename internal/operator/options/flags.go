@@ -75,12 +75,15 @@ func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 	fs.IntVar(&t.MaxBatchSize, "max-batch-size", t.MaxBatchSize, "maximum number of topics that are reconciled together")
 	fs.DurationVar(&t.MaxBatchLinger, "max-batch-linger", t.MaxBatchLinger, "how long to wait for more topics before a batch starts")
 	fs.DurationVar(&t.ResyncInterval, "resync-interval", t.ResyncInterval, "how often every topic is checked for drift in Kafka")
+	// A KafkaTopic that is Ready at its current generation has no pending change, so it keeps its status during an outage.
 	fs.DurationVar(&t.UnreachableAfter, "unreachable-after", t.UnreachableAfter, "how long Kafka must be unreachable before topics that are not Ready report the outage in their status")
 	fs.IntVar(&t.Workers, "topic-workers", t.Workers, "number of batches that run at the same time in each Kafka cluster")
 	fs.StringVar(&t.AlterableConfig, "alterable-topic-config", t.AlterableConfig,
 		"topic configs that Sluice changes on existing topics: ALL, NONE, or a comma-separated list")
 	fs.BoolVar(&t.UseFinalizers, "use-finalizers", t.UseFinalizers, "keep a deleted KafkaTopic until its topic is deleted from Kafka; "+
 		"without finalizers, a KafkaTopic that is deleted while no operator is active leaves its topic in Kafka")
+	// The flag has two values. "wait" keeps a deleted KafkaTopic until Kafka is reachable again. "orphan" lets the deletion
+	// finish after --orphan-after, and leaves the topic in Kafka.
 	fs.StringVar(&t.OnUnreachable, "on-unreachable", t.OnUnreachable, "what happens to KafkaTopics that are deleted while Kafka is unreachable: "+
 		apiv1.OnUnreachableWait+" until it is reachable, or "+apiv1.OnUnreachableOrphan+" their topics after orphan-after; the annotation "+
 		apiv1.AnnotationOnUnreachable+" on a namespace overrides this")
@@ -92,9 +95,12 @@ func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 	c := &o.Clusters
 	fs.DurationVar(&c.ResyncInterval, "cluster-resync-interval", c.ResyncInterval, "how often a Kafka cluster is reconciled when nothing changes in Kubernetes")
+	// A scale-down removes a broker only after it has held no replicas (been "empty") for the time in one of the next two
+	// flags. The first applies if the broker is cordoned, which means that Kafka assigns it no new replicas.
 	fs.DurationVar(&c.EmptyFor, "empty-for", c.EmptyFor, "how long a cordoned broker must stay empty before it is removed")
 	fs.DurationVar(&c.EmptyForUncordoned, "empty-for-uncordoned", c.EmptyForUncordoned,
 		"how long a broker that cannot be cordoned (it is down, or Kafka is older than 4.3) must stay empty before it is removed")
+	// The imbalance is uneven traffic between brokers. Once it has lasted this long, Sluice moves partition leaders.
 	fs.DurationVar(&c.ImbalanceFor, "imbalance-for", c.ImbalanceFor,
 		"how long traffic must be skewed before Sluice moves leaders in a Kafka with "+apiv1.AnnotationKeepBalanced+", and how long it pauses afterward")
 	fs.DurationVar(&c.SettleTime, "settle-time", c.SettleTime,

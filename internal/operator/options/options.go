@@ -70,7 +70,8 @@ type Operator struct {
 	Clusters     Clusters
 	Serving      Serving
 	Log          Log
-	// Policies are the administrator's own admission rules for KafkaTopics. Complete reads them from Webhooks.PoliciesFile.
+	// Policies are the administrator's own admission rules for KafkaTopics. The method Operator.Complete reads them from
+	// Webhooks.PoliciesFile.
 	Policies policy.Set
 }
 
@@ -117,7 +118,7 @@ type Topics struct {
 	// ExternalClustersFile is the path of a YAML file that lists Kafka clusters whose topics Sluice manages without running
 	// them.
 	ExternalClustersFile string
-	// ExternalClusters are the entries of that file. Complete reads them.
+	// ExternalClusters are the entries of that file. The method Operator.Complete reads them.
 	ExternalClusters []ExternalCluster
 	// Selector is the label selector of the KafkaTopics that are managed; empty for all.
 	Selector string
@@ -159,7 +160,8 @@ type Clusters struct {
 	SettleTime time.Duration
 	// Workers is the number of clusters that are reconciled at the same time.
 	Workers int
-	// Certificates encrypts clusters with certificates from cert-manager. The operator then needs to read and write Secrets.
+	// Certificates enables TLS for the network traffic of the Kafka clusters that Sluice runs, with certificates from
+	// cert-manager. The operator then needs to read and write Secrets.
 	Certificates bool
 	// AllowPrivilegedPods lets clusters have pods that do not meet the restricted Pod
 	// Security Standard.

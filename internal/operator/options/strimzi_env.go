@@ -35,9 +35,10 @@ type strimziEnv struct {
 	handledVariables map[string]bool
 	// variableByFlag maps the name of a flag to the Strimzi variable that set it, so that errors can name the variable.
 	variableByFlag map[string]string
-	connection     *TopicOnlyLogin
-	notes          []Note
-	failures       []error
+	// tlsAndSASL receives the settings with which the operator connects and authenticates to Kafka.
+	tlsAndSASL *TopicOnlyLogin
+	notes      []Note
+	failures   []error
 }
 
 // ignoredVariableReasons explains, for each of Strimzi's variables that has no effect in Sluice, why it is ignored.
@@ -183,7 +184,7 @@ func convertLogLevel(value string) (string, error) {
 }
 
 // readUnprefixedBatchLinger reads MAX_BATCH_LINGER_MS. Strimzi's documentation uses that name for STRIMZI_MAX_BATCH_LINGER_MS
-// (con-tuning-topic-request-batches), although Strimzi's operator never read it.
+// (in the section with the anchor #con-tuning-topic-request-batches), although Strimzi's operator never read it.
 func (s *strimziEnv) readUnprefixedBatchLinger() {
 	const unprefixedName, prefixedName = "MAX_BATCH_LINGER_MS", "STRIMZI_MAX_BATCH_LINGER_MS"
 	switch {

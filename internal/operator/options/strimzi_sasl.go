@@ -60,7 +60,7 @@ func (s *strimziEnv) readSASL(protocol string) {
 	if !usesSASL {
 		return
 	}
-	maps.Copy(s.connection.Data, data)
+	maps.Copy(s.tlsAndSASL.Data, data)
 }
 
 // readCustomSASL reads the settings in STRIMZI_SASL_CUSTOM_CONFIG_JSON. An unknown key is an error, because ignoring it could

@@ -29,26 +29,26 @@ const (
 // store for a public CA.
 const javaCACertsPath = "/etc/pki/java/cacerts"
 
-// readTLSAndSASL fills s.connection, and validates the combined settings if each variable is valid by itself.
+// readTLSAndSASL fills s.tlsAndSASL, and validates the combined settings if each variable is valid by itself.
 func (s *strimziEnv) readTLSAndSASL(namespace string) {
-	s.connection.Data = Settings{}
+	s.tlsAndSASL.Data = Settings{}
 	s.readSecretNames(namespace)
 	protocol := s.readProtocol()
-	s.connection.Data[security.KeySecurityProtocol] = security.Secret(protocol)
-	s.connection.TLS = protocol == security.ProtocolTLS || protocol == security.ProtocolSASLTLS
+	s.tlsAndSASL.Data[security.KeySecurityProtocol] = security.Secret(protocol)
+	s.tlsAndSASL.TLS = protocol == security.ProtocolTLS || protocol == security.ProtocolSASLTLS
 	s.readTLS()
 	s.readSASL(protocol)
 	if len(s.failures) > 0 {
 		return
 	}
-	if _, err := security.Parse(s.connection.Data.Bytes()); err != nil {
+	if _, err := security.Parse(s.tlsAndSASL.Data.Bytes()); err != nil {
 		s.failures = append(s.failures, fmt.Errorf("the login in the variables of Strimzi: %w", err))
 	}
 }
 
 // readSecretNames reads the names of the Secrets that hold certificates. Strimzi 0.51 and earlier did not have these variables.
 func (s *strimziEnv) readSecretNames(namespace string) {
-	conn := s.connection
+	settings := s.tlsAndSASL
 	secretNamespace := cmp.Or(s.value("STRIMZI_CLUSTER_NAMESPACE"), namespace)
 	// An example in Strimzi's documentation uses this name in place of varTrustSecret.
 	const varTrustSecretAlias = "STRIMZI_TRUSTSTORE_SECRET_NAME"
@@ -57,14 +57,14 @@ func (s *strimziEnv) readSecretNames(namespace string) {
 		s.addNote(varTrustSecretAlias, varTrustSecret+" is also set, and takes precedence")
 	}
 	if name := cmp.Or(trustSecret, aliasValue); name != "" {
-		conn.TrustSecret = Secret{Namespace: secretNamespace, Name: name}
+		settings.TrustSecret = Secret{Namespace: secretNamespace, Name: name}
 	}
 	s.handledVariables[varCertificateEntry], s.handledVariables[varPrivateKeyEntry] = true, true
 	if name := s.value(varKeySecret); name != "" {
-		conn.KeySecret = Secret{Namespace: secretNamespace, Name: name}
-		conn.CertificateKey = s.requiredValue(varCertificateEntry,
+		settings.KeySecret = Secret{Namespace: secretNamespace, Name: name}
+		settings.CertificateKey = s.requiredValue(varCertificateEntry,
 			fmt.Sprintf("name the key of the Secret %s that has the client certificate", name))
-		conn.KeyKey = s.requiredValue(varPrivateKeyEntry, fmt.Sprintf("name the key of the Secret %s that has the private key", name))
+		settings.KeyKey = s.requiredValue(varPrivateKeyEntry, fmt.Sprintf("name the key of the Secret %s that has the private key", name))
 	}
 }
 
@@ -74,7 +74,7 @@ func (s *strimziEnv) readProtocol() string {
 	tlsEnabled := s.isTrue(varTLS)
 	switch p := strings.ToUpper(s.value(varProtocol)); p {
 	case "":
-		if tlsEnabled || s.connection.TrustSecret.Name != "" || s.connection.KeySecret.Name != "" {
+		if tlsEnabled || s.tlsAndSASL.TrustSecret.Name != "" || s.tlsAndSASL.KeySecret.Name != "" {
 			return security.ProtocolTLS
 		}
 		return security.ProtocolPlain
@@ -102,33 +102,35 @@ func (s *strimziEnv) readTLS() {
 		varTrustStore, varTrustStorePassword = "STRIMZI_TRUSTSTORE_LOCATION", "STRIMZI_TRUSTSTORE_PASSWORD"
 		varKeyStore, varKeyStorePassword     = "STRIMZI_KEYSTORE_LOCATION", "STRIMZI_KEYSTORE_PASSWORD"
 	)
-	conn := s.connection
-	conn.TrustStore = Store{Path: s.value(varTrustStore), Password: s.secretValue(varTrustStorePassword)}
-	conn.KeyStore = Store{Path: s.value(varKeyStore), Password: s.secretValue(varKeyStorePassword)}
-	conn.SystemCA = s.isTrue("STRIMZI_PUBLIC_CA")
+	settings := s.tlsAndSASL
+	settings.TrustStore = Store{Path: s.value(varTrustStore), Password: s.secretValue(varTrustStorePassword)}
+	settings.KeyStore = Store{Path: s.value(varKeyStore), Password: s.secretValue(varKeyStorePassword)}
+	settings.SystemCA = s.isTrue("STRIMZI_PUBLIC_CA")
+	// The variable has three states. If it is true, the mounted client certificate is required. If it is false, that
+	// certificate is ignored. If it is unset, the certificate is used if it exists.
 	if auth := s.value(varTLSAuth); auth != "" {
-		conn.NeedsCertificate = s.isTrue(varTLSAuth)
-		conn.WithoutCertificate = !conn.NeedsCertificate
+		settings.NeedsCertificate = s.isTrue(varTLSAuth)
+		settings.WithoutCertificate = !settings.NeedsCertificate
 	}
 	hostNameCheck, isHostNameCheckSet := s.env[varHostNameCheck]
 	s.handledVariables[varHostNameCheck] = true
-	if !conn.TLS {
+	if !settings.TLS {
 		s.noteIgnoredTLSVariables()
 		return
 	}
 	if isHostNameCheckSet && strings.TrimSpace(hostNameCheck) == "" {
-		conn.Data[security.KeyHostNameCheck] = ""
+		settings.Data[security.KeyHostNameCheck] = ""
 		s.addNote(varHostNameCheck,
 			"it is empty: the host names of brokers are not compared with their certificates; the chain is still verified")
 	}
-	if conn.TrustStore.Path == javaCACertsPath {
+	if settings.TrustStore.Path == javaCACertsPath {
 		s.addNote(varTrustStore, "the CAs of the system are trusted instead of those of Java in Strimzi's image")
-		conn.TrustStore, conn.SystemCA = Store{}, true
+		settings.TrustStore, settings.SystemCA = Store{}, true
 	}
-	if conn.TrustStore.Path == "" && conn.TrustStore.Password != "" && !conn.SystemCA {
+	if settings.TrustStore.Path == "" && settings.TrustStore.Password != "" && !settings.SystemCA {
 		s.reportWithoutValue(varTrustStore, fmt.Sprintf("name the PKCS #12 file that %s is for", varTrustStorePassword))
 	}
-	if conn.KeyStore.Path != "" && conn.KeyStore.Password == "" {
+	if settings.KeyStore.Path != "" && settings.KeyStore.Password == "" {
 		s.reportWithoutValue(varKeyStorePassword, fmt.Sprintf("give the password of the PKCS #12 file that %s names", varKeyStore))
 	}
 }

@@ -117,7 +117,7 @@ func TestTopicOnlyModeReadsTLSAndSASLFromStrimziVariables(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyModeAcceptsOnlyAValidCustomSASLConfig(t *testing.T) {
+func TestStrimziSASLCustomConfigJSONIsAcceptedOnlyIfValid(t *testing.T) {
 	const (
 		plain    = `org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";`
 		asPlain  = "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";"

@@ -57,7 +57,8 @@ type TopicOnlyLogin struct {
 	TrustStore, KeyStore Store
 	// TrustSecret has CAs under all keys that end in .crt. KeySecret has the client certificate and its private key.
 	TrustSecret, KeySecret Secret
-	// CertificateKey and KeyKey are the keys in the data of KeySecret that hold the certificate and the private key.
+	// CertificateKey and KeyKey name the entries of KeySecret that hold the certificate and the private key, such as
+	// "user.crt" and "user.key".
 	CertificateKey, KeyKey string
 	// Without a KeySecret or a KeyStore, the client certificate comes from the files that Strimzi mounts, if they exist.
 	// WithoutCertificate ignores these files. NeedsCertificate makes it an error if they are missing.
@@ -129,7 +130,7 @@ func (t *TopicOnly) Read(fs *pflag.FlagSet, environ []string) error {
 	}
 	lookup := func(name string) (string, bool) { v, ok := env[name]; return v, ok }
 	failures := []error{BindEnv(fs, lookup)}
-	s := &strimziEnv{env: env, flags: fs, handledVariables: map[string]bool{}, variableByFlag: map[string]string{}, connection: &t.Login}
+	s := &strimziEnv{env: env, flags: fs, handledVariables: map[string]bool{}, variableByFlag: map[string]string{}, tlsAndSASL: &t.Login}
 	s.read(t)
 	failures = append(append(failures, s.failures...), s.nameVariablesInErrors(t.Complete())...)
 	t.Notes = s.sortedNotes()
