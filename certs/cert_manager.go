@@ -21,7 +21,7 @@ func (r *reconciler) readCertManagerCertificate(ctx context.Context, secret *cor
 	}
 	cert, err := parseServingCertificate(secret.Data)
 	if err != nil {
-		return nil, fmt.Errorf("reading the certificate of cert-manager in Secret %s: %w", r.secretKey(), err)
+		return nil, fmt.Errorf("reading the certificate that cert-manager issued in Secret %s: %w", r.secretKey(), err)
 	}
 	if len(cert.cas) == 0 {
 		cert.cas = []*x509.Certificate{substituteCA(cert, r.Clock.Now())}

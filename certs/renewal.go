@@ -82,7 +82,7 @@ func renewIfNearExpiry(in *renewalInput) renewalDecision {
 	if in.now.Before(renewAt) {
 		return renewalDecision{}
 	}
-	return renewalDecision{reason: fmt.Sprintf("the serving certificate expires at %s, and is renewed from %s on",
+	return renewalDecision{reason: fmt.Sprintf("the serving certificate expires at %s, and has been due for renewal since %s",
 		in.certificate.leaf().NotAfter.UTC().Format(time.RFC3339), renewAt.UTC().Format(time.RFC3339))}
 }
 

@@ -39,8 +39,8 @@ func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 		"a new certificate": {secretOf(t, testStart, testValid, testHost), nil, 0, "", false},
 		"a new certificate with a short validity": {secretOf(t, testStart, time.Minute, testHost), nil, 0, "", false},
 		"before two thirds of its validity":       {secretOf(t, testStart, testValid, testHost), nil, 60*day - time.Second, "", false},
-		"after two thirds of its validity":        {secretOf(t, testStart, testValid, testHost), nil, 60 * day, "is renewed from", false},
-		"expired":                                 {secretOf(t, testStart, testValid, testHost), nil, 91 * day, "is renewed from", false},
+		"after two thirds of its validity":        {secretOf(t, testStart, testValid, testHost), nil, 60 * day, "due for renewal", false},
+		"expired":                                 {secretOf(t, testStart, testValid, testHost), nil, 91 * day, "due for renewal", false},
 		"issued with a clock that is ahead":       {secretOf(t, testStart.Add(30*time.Minute), testValid, testHost), nil, 0, "", false},
 		"no data":                                 {&corev1.Secret{}, nil, 0, "tls.crt is missing", false},
 		"no key":                                  {with(secretOf(t, testStart, testValid, testHost), corev1.TLSPrivateKeyKey, nil), nil, 0, "tls.key is missing", false},
@@ -51,7 +51,7 @@ func TestCertificateIsRenewedWhenMissingInvalidOrNearExpiry(t *testing.T) {
 		"a missing host":                          {secretOf(t, testStart, testValid, testHost), []string{testHost, "127.0.0.1"}, 0, "not valid for 127.0.0.1", true},
 		"an additional host":                      {secretOf(t, testStart, testValid, testHost, "127.0.0.1"), []string{testHost}, 0, "", false},
 		"an address in another notation":          {secretOf(t, testStart, testValid, testHost, "::1"), []string{"0:0:0:0:0:0:0:1"}, 0, "", false},
-		"near its expiry with a missing host":     {secretOf(t, testStart, testValid, testHost), []string{"else"}, 80 * day, "is renewed from", false},
+		"near its expiry with a missing host":     {secretOf(t, testStart, testValid, testHost), []string{"else"}, 80 * day, "due for renewal", false},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -49,7 +49,7 @@ func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request)
 		findings = append(findings, invalidValues...)
 	}
 	if err != nil {
-		log.FromContext(ctx).Error(err, "Warning of unknown fields and invalid values instead of refusing them", "kind", h.kind)
+		log.FromContext(ctx).Error(err, "Cannot read the CRD's schema, so unknown fields and invalid values cause only warnings", "kind", h.kind)
 		rule.OnlyWarn(findings)
 	}
 	return findings

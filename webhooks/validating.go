@@ -87,7 +87,7 @@ func (h *handler) handleChange(ctx context.Context, req admission.Request) admis
 		case err != nil:
 			// The stored object could not be decoded either, so this update did not introduce the fault.
 			return h.allowUnchecked(req, req.Name, "spec",
-				fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err))
+				fmt.Sprintf("this %s was not checked, because neither its stored nor its updated version can be decoded: %v", h.kind, err))
 		}
 	}
 	if err != nil {

@@ -136,7 +136,7 @@ func TestAdmissionResponseCodeAndMessageSayWhyAKafkaTopicIsRefused(t *testing.T)
 			operation: admissionv1.Update, object: goodTopic, old: unreadable, wantAllowed: true,
 		},
 		"nor of a change that leaves it as it is": {
-			operation: admissionv1.Update, object: unreadable, old: unreadable, wantAllowed: true, wantWarning: "spec: this KafkaTopic cannot be decoded, as before",
+			operation: admissionv1.Update, object: unreadable, old: unreadable, wantAllowed: true, wantWarning: "spec: this KafkaTopic was not checked, because neither",
 		},
 		"but its fix is validated":                 {operation: admissionv1.Update, object: badTopic, old: unreadable, wantCode: 403, wantMessage: "spec.partitions"},
 		"becoming unreadable is a 400":             {operation: admissionv1.Update, object: unreadable, old: goodTopic, wantCode: 400, wantMessage: "cannot be decoded"},

@@ -24,7 +24,7 @@ const (
 	maxIterationsPerFile = 3 * maxIterations
 )
 
-var errTooManyIterations = errors.New("needs too many iterations to check its password: write it again with at most 5 million for each part, and 15 million in all")
+var errTooManyIterations = errors.New("needs too many iterations to check its password: write it again with at most 5 million iterations each for the MAC, the certificates and a key, and 15 million in total")
 
 // keyDeriver derives keys from passwords for one file, and counts the iterations to enforce maxIterationsPerFile.
 type keyDeriver struct{ totalIterations int }

@@ -16,7 +16,7 @@ var ErrPassword = errors.New("cannot be opened with the given password")
 var ErrFormat = errors.New("must be a PKCS #12 file, a JKS file or in PEM form; if it is damaged, replace it, " +
 	"and otherwise convert it with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12")
 
-var errTooManyKeys = errors.New("has more than 100 private keys: use a store with only that of the client")
+var errTooManyKeys = errors.New("has more than 100 private keys: use a store that has only the client's private key")
 
 // Store has the entries of a key store or a trust store. Certificates are in DER form, and have not been parsed.
 type Store struct {

@@ -38,7 +38,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	defer func() {
 		if r := recover(); r != nil {
 			logger.Error(fmt.Errorf("panic: %v", r), "Recovered from a panic", "stack", string(debug.Stack()))
-			resp = refuseAsUnavailable(fmt.Errorf("completing the pod's volumes: a bug in Sluice: %v", r))
+			resp = refuseAsUnavailable(fmt.Errorf("adding templated volumes to the pod: a bug in Sluice: %v", r))
 		}
 	}()
 
@@ -46,7 +46,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	pod, err := readPod(req)
 	if err != nil {
 		logger.Info("Allowing an object that is not a pod", "reason", err.Error())
-		return allowPod("not a pod that can be completed", resource.Warning("spec", "no templated volumes added: "+err.Error()))
+		return allowPod("not a valid pod", resource.Warning("spec", "no templated volumes added: "+err.Error()))
 	}
 	if len(podvolumes.Dangling(pod)) == 0 { // a dangling volumeMount has no entry in spec.volumes
 		return allowPod("every mount names a volume")
@@ -54,12 +54,12 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	resource.Name = cmp.Or(pod.Name, pod.GenerateName) // the API server generates a name only after this webhook
 	id, err := podvolumes.Identify(pod)
 	if err != nil {
-		return allowPod("not a pod of a node", resource.Warning("metadata.name", "no templated volumes added: "+err.Error()))
+		return allowPod("not the pod of a Kafka node or a Connect worker", resource.Warning("metadata.name", "no templated volumes added: "+err.Error()))
 	}
 	plan, err := h.planVolumes(ctx, req.Namespace, pod, id)
 	if err != nil {
 		logger.Error(err, "Asking the pod's creator to try again", "pod", pod.Name)
-		return refuseAsUnavailable(fmt.Errorf("completing the volumes of pod %s: %w; try again", pod.Name, err))
+		return refuseAsUnavailable(fmt.Errorf("adding templated volumes to pod %s: %w; try again", pod.Name, err))
 	}
 	// A mount is outdated if it was removed, together with its volume, from the template of the pod's owner.
 	logger.V(1).Info("Decided on the pod's volumes", "pod", pod.Name, "reason", plan.Reason,

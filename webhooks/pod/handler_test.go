@@ -252,7 +252,7 @@ func TestPodIsRefusedWith503IfItsKafkaOrNodePoolCannotBeRead(t *testing.T) {
 			if len(resp.Patches) > 0 {
 				t.Errorf("patch %v beside a refusal", resp.Patches)
 			}
-			if !strings.Contains(resp.Result.Message, "completing") {
+			if !strings.Contains(resp.Result.Message, "adding templated volumes") {
 				t.Errorf("message %q does not say what was being done", resp.Result.Message)
 			}
 		})

@@ -66,7 +66,7 @@ func (c *certificateCache) currentTLSSettings(ctx context.Context) (*security.TL
 
 func explainHowToFixSecretError(err error) string {
 	if apierrors.IsForbidden(err) {
-		return "the operator may read it if the chart's value controllers includes cluster, and clusters.certificates is true"
+		return `to let the operator read it, add "cluster" to the Helm value "controllers", and set clusters.certificates to true`
 	}
 	return "check that cert-manager runs, and can issue it"
 }

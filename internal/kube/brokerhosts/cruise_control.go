@@ -101,7 +101,7 @@ func checkBelongsToKafka(ctx context.Context, apiReader client.Reader, kafka typ
 		return fmt.Errorf("cannot be checked: %w", err)
 	}
 	if len(kafkas.Items) > 1 {
-		return fmt.Errorf("needs the label %s with the name of its Kafka, because the namespace has several", apiv1.LabelCluster)
+		return fmt.Errorf("needs the label %s with the name of its Kafka, because the namespace has several Kafkas", apiv1.LabelCluster)
 	}
 	return nil
 }

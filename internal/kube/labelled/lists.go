@@ -54,7 +54,7 @@ func (l sizeLimitedReader) List(ctx context.Context, list client.ObjectList, opt
 			return nil, err
 		}
 		if size += page.(protobufSizer).Size(); size > maxListBytes {
-			return nil, fmt.Errorf("those with the labels %s are %w, with more than %d MiB: remove the labels from those that do not belong to the cluster",
+			return nil, fmt.Errorf("the objects with the labels %s are %w (more than %d MiB): remove the labels from objects that do not belong to the cluster",
 				listOptions.LabelSelector, ErrTooLarge, maxListBytes>>20)
 		}
 		return page, nil

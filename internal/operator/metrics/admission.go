@@ -55,11 +55,11 @@ func NewAdmission(reg prometheus.Registerer) *Admission {
 		}, []string{"kind", "operation", "verdict"}),
 		refusals: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_admission_refusals_total",
-			Help: "Faults that admission requests were refused for, by kind and rule; one request may have several.",
+			Help: "Rule violations that caused an admission request to be refused, by kind and rule; one request may have several.",
 		}, []string{"kind", "rule"}),
 		waivedRefusals: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_admission_waived_refusals_total",
-			Help: "Faults that admission requests would have been refused for without warn-only mode, by kind and rule.",
+			Help: "Rule violations that warn-only mode turned from refusals into warnings, by kind and rule.",
 		}, []string{"kind", "rule"}),
 		policyViolations: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_admission_policy_violations_total",

@@ -89,7 +89,7 @@ func NewCluster(reg prometheus.Registerer) *Cluster {
 		}, clusterLabels("api", "result")),
 		reachable: gauge("sluice_cluster_reachable", "1 if the Kafka cluster answered in the last reconciliation, else 0."),
 		certificateExpiry: gauge("sluice_cluster_certificate_expiration_timestamp_seconds",
-			"When the first certificate of the cluster expires."),
+			"Earliest expiry time among the certificates of the cluster."),
 		conditions:         gauge("sluice_cluster_condition", "1 for each condition that the Kafka has.", "type", "reason"),
 		exportedConditions: map[clusterKey][]conditionLabels{},
 	}

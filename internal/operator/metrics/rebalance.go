@@ -35,7 +35,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 		partitions: gauge("sluice_rebalance_partitions",
 			"Partitions to change, by state (pending, in_flight, finished, skipped).", "state"),
 		waitingPartitions: gauge("sluice_rebalance_waiting_partitions", "Partitions that are waiting, by reason.", "reason"),
-		stalledCopies:     gauge("sluice_rebalance_stalled_copies", "Copies of replicas that have gained nothing for two minutes."),
+		stalledCopies:     gauge("sluice_rebalance_stalled_copies", "Replicas that are being copied, but whose lag has not decreased for two minutes."),
 		adminCalls: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "sluice_rebalance_admin_call_duration_seconds",
 			Help:    "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.",

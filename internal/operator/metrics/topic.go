@@ -60,7 +60,7 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 		queues: q,
 		stalledCopies: f.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "sluice_topic_stalled_copies",
-			Help: "Copies for higher replication factors that have gained nothing for two minutes.",
+			Help: "Replicas that are being added to raise a replication factor, but whose lag has not decreased for two minutes.",
 		}, []string{"cluster"}),
 		batches: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_batches_total",
@@ -77,12 +77,12 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 		}, []string{"cluster"}),
 		queueLength: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "sluice_topic_batch_queue_length",
-			Help:    "Topics that were waiting when a batch was closed, including those of the batch and those with a delay.",
+			Help:    "Topics in the queue when a batch started, including the batch's own topics and those scheduled for a later retry.",
 			Buckets: []float64{1, 10, 100, 1000, 2000, 5000, 10000, 20000, 50000, 100000},
 		}, []string{"cluster"}),
 		batchSeconds: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "sluice_topic_batch_duration_seconds",
-			Help: "Time from the closing of a batch to its last status.", Buckets: durationBuckets,
+			Help: "Time from the start of a batch until the statuses of its KafkaTopics were written.", Buckets: durationBuckets,
 		}, []string{"cluster"}),
 		reconciliations: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_reconciliations_total",

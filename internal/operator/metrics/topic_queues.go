@@ -31,7 +31,7 @@ type queueCollector struct {
 func newQueueCollector() *queueCollector {
 	return &queueCollector{
 		lengthDesc: prometheus.NewDesc("sluice_topic_queue_length",
-			"Topics that are waiting to be reconciled, including those with a delay.", []string{"cluster"}, nil),
+			"Topics that are waiting to be reconciled, including those scheduled for a later retry.", []string{"cluster"}, nil),
 		oldestAgeDesc: prometheus.NewDesc("sluice_topic_oldest_key_age_seconds",
 			"How long the oldest topic in the queue has been waiting.", []string{"cluster"}, nil),
 		topicStatesDesc: prometheus.NewDesc("sluice_topic_resources",

@@ -41,7 +41,7 @@ sluice_topic_cluster_reachable{cluster="east"} 0
 # TYPE sluice_topic_oldest_key_age_seconds gauge
 sluice_topic_oldest_key_age_seconds{cluster="east"} 1.5
 sluice_topic_oldest_key_age_seconds{cluster="west"} 1.5
-# HELP sluice_topic_queue_length Topics that are waiting to be reconciled, including those with a delay.
+# HELP sluice_topic_queue_length Topics that are waiting to be reconciled, including those scheduled for a later retry.
 # TYPE sluice_topic_queue_length gauge
 sluice_topic_queue_length{cluster="east"} 3
 sluice_topic_queue_length{cluster="west"} 3

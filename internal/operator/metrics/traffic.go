@@ -19,8 +19,8 @@ const (
 var (
 	brokerTraffic           = clusterDesc("sluice_traffic_broker_bytes_per_second", "Traffic of a broker, by direction (in, leader_in, out).", "broker", "direction")
 	partitionTraffic        = clusterDesc("sluice_traffic_partition_bytes_per_second", "Traffic of the busiest partitions, by direction (in, out).", "topic", "partition", "direction")
-	trafficWindow           = clusterDesc("sluice_traffic_window_seconds", "Length of the time that the traffic is the mean of.")
-	trafficWindowEnd        = clusterDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time that the traffic is the mean of.")
+	trafficWindow           = clusterDesc("sluice_traffic_window_seconds", "Length of the time window over which traffic is averaged.")
+	trafficWindowEnd        = clusterDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time window over which traffic is averaged.")
 	trafficInaccuracyReason = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
 

@@ -27,12 +27,12 @@ func (s *strimziEnv) readSASL(protocol string) {
 	if !s.isTrue(varSASL) {
 		if usesSASL {
 			s.reportInvalid(varProtocol,
-				fmt.Sprintf("logs in, but %s is not true: set it, and %s, %s and %s", varSASL, varMechanism, varUsername, varPassword))
+				fmt.Sprintf("uses SASL, but %s is not true: set it to true, and also set %s, %s and %s", varSASL, varMechanism, varUsername, varPassword))
 		}
 		return
 	}
 	if !usesSASL {
-		s.addNote(varSASL, fmt.Sprintf("with the protocol %s Kafka's clients do not log in, with Strimzi neither: set %s=%s, or %s with TLS",
+		s.addNote(varSASL, fmt.Sprintf("the protocol %s does not use SASL, so the SASL settings are ignored, as in Strimzi: set %s=%s, or %s with TLS",
 			protocol, varProtocol, security.ProtocolSASLPlain, security.ProtocolSASLTLS))
 	}
 	data := Settings{}
@@ -43,7 +43,7 @@ func (s *strimziEnv) readSASL(protocol string) {
 			"scram-sha-512": security.MechanismScramSHA512}
 		data[security.KeySASLMechanism] = mechanisms[strings.ToLower(mechanism)]
 		if data[security.KeySASLMechanism] == "" {
-			const requirement = "must be plain, scram-sha-256 or scram-sha-512; the settings of others go into " + varSASLCustom
+			const requirement = "must be plain, scram-sha-256 or scram-sha-512; configure any other mechanism in " + varSASLCustom
 			if mechanism == "" {
 				s.reportWithoutValue(varMechanism, requirement)
 			} else {
@@ -78,7 +78,7 @@ func (s *strimziEnv) readCustomSASL(data Settings) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(security.HandlerClasses)) {
 		if supportedClasses := security.HandlerClasses[key]; data[key] != "" && !slices.Contains(supportedClasses, string(data[key])) {
-			s.reportCustomSASLError(fmt.Errorf("key %q must be %s: Sluice runs no Java classes, and only replaces these", key,
+			s.reportCustomSASLError(fmt.Errorf("key %q must be %s: Sluice runs no Java classes, and has built-in equivalents only for these classes", key,
 				strings.Join(supportedClasses, " or ")))
 		}
 	}

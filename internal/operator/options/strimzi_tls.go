@@ -42,7 +42,7 @@ func (s *strimziEnv) readTLSAndSASL(namespace string) {
 		return
 	}
 	if _, err := security.Parse(s.tlsAndSASL.Data.Bytes()); err != nil {
-		s.failures = append(s.failures, fmt.Errorf("the login in the variables of Strimzi: %w", err))
+		s.failures = append(s.failures, fmt.Errorf("invalid TLS or SASL settings in the STRIMZI_ environment variables: %w", err))
 	}
 }
 

@@ -123,11 +123,11 @@ func (o *Operator) checkCertificates() error {
 	}
 	if c.RetireAfter < c.PropagationDelay {
 		failures = append(failures, invalidOption("cert-retire-after", c.RetireAfter,
-			fmt.Sprintf("must not be less than --cert-propagation-delay=%v, or a replica that is still waiting would be refused", c.PropagationDelay)))
+			fmt.Sprintf("must not be less than --cert-propagation-delay=%v, or API servers would stop trusting the old certificate while an operator pod still serves it", c.PropagationDelay)))
 	}
 	if minValidity := 6 * (c.RetireAfter + c.PropagationDelay); c.Mode == CertModeSelfSigned && c.Validity < minValidity {
 		failures = append(failures, invalidOption("cert-validity", c.Validity,
-			fmt.Sprintf("must be at least %v, six times --cert-propagation-delay and --cert-retire-after together, so that one rotation ends before the next begins", minValidity)))
+			fmt.Sprintf("must be at least %v, six times the sum of --cert-propagation-delay and --cert-retire-after, so that one rotation ends before the next begins", minValidity)))
 	}
 	return errors.Join(failures...)
 }
