@@ -143,8 +143,8 @@ func (v validator) relatedToPool(ctx context.Context, pool *apiv1.KafkaNodePool)
 	return related, err
 }
 
-// pvcsInNamespacesWithProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can tell whether a
-// cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
+// pvcsInNamespacesWithProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can
+// tell whether a cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
 func (v validator) pvcsInNamespacesWithProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
 	var namespaces []string
 	for i := range topics {

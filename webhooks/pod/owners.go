@@ -23,8 +23,8 @@ import (
 // If the API server does not answer, planVolumes falls back to the cache. It still returns an error in two cases, in which the
 // cache may be stale:
 //   - A mount would have no volume (plan.Dangling). The owner that defines the volume may be missing from the cache.
-//   - A mount would be removed or replaced, because the cached owners do not define it (plan.Outdated). The mount only looks
-//     outdated if it was added to an owner after the cache was last updated.
+//   - A mount would be removed or replaced, because the cached owners do not define it (plan.Outdated). That may be wrong: the
+//     mount may have been added to an owner after the cache was last updated.
 func (h *handler) planVolumes(
 	ctx context.Context, namespace string, pod *corev1.Pod, id podvolumes.Identity,
 ) (podvolumes.Plan, error) {

@@ -16,8 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// portForMigrationStage returns the port at which the operator reaches a node's control plane or replication listener, and reports
-// whether the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned unchanged.
+// portForMigrationStage returns the port at which the operator reaches a node's control plane or replication listener, and
+// reports whether the connection uses mutual TLS. Any other port belongs to a user-defined listener, and is returned
+// unchanged.
 //
 // A cluster migrates from plaintext to TLS in stages, with a rolling restart for each stage. The values of
 // brokerconfig.Encryption are these stages, in order. In the middle, at the stage TemporaryUsed, the nodes connect to each
