@@ -38,7 +38,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 func cached(t *testing.T, funcs interceptor.Funcs, objs ...client.Object) cacheSource {
 	t.Helper()
 	return newCacheSource(fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicNameBucket, topicBucketKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolCluster, poolClusterKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPodPrefix, poolPodPrefixKeys).Build())
 }
@@ -136,7 +136,7 @@ func TestAdmissionResponseCodeAndMessageSayWhyAKafkaTopicIsRefused(t *testing.T)
 			operation: admissionv1.Update, object: goodTopic, old: unreadable, wantAllowed: true,
 		},
 		"nor of a change that leaves it as it is": {
-			operation: admissionv1.Update, object: unreadable, old: unreadable, wantAllowed: true, wantWarning: "spec: this KafkaTopic cannot be decoded, as before",
+			operation: admissionv1.Update, object: unreadable, old: unreadable, wantAllowed: true, wantWarning: "spec: this KafkaTopic was not checked, because neither",
 		},
 		"but its fix is validated":                 {operation: admissionv1.Update, object: badTopic, old: unreadable, wantCode: 403, wantMessage: "spec.partitions"},
 		"becoming unreadable is a 400":             {operation: admissionv1.Update, object: unreadable, old: goodTopic, wantCode: 400, wantMessage: "cannot be decoded"},
@@ -307,7 +307,7 @@ func FuzzHandler(f *testing.F) {
 		f.Fatal(err)
 	}
 	reader := fake.NewClientBuilder().WithScheme(s).
-		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetricName, topicBucketKeys).Build()
+		WithIndex(&apiv1.KafkaTopic{}, indexTopicNameBucket, topicBucketKeys).Build()
 	h := &webhook.Admission{Handler: &handler{
 		responder: silent(apiv1.KindKafkaTopic), validator: validator{source: newCacheSource(reader)},
 		crdSchemas: newServedSchemas(&schemas{spec: ofSluice}),
