@@ -48,8 +48,9 @@ type Kafka interface {
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// Execution has Cruise Control carry out one rebalance, which an Order describes. That may take several tasks, because a task
-// is stopped and started anew when the Order changes. An Execution is not safe for concurrent use.
+// Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in an Order. The rebalance
+// may take several tasks, because a task is stopped and started anew when the Order changes. An Execution is not safe for
+// concurrent use.
 type Execution struct {
 	CruiseControl CruiseControl
 	Kafka         Kafka
@@ -82,8 +83,8 @@ type Execution struct {
 	copies           copyTracker
 }
 
-// Turn checks the task, starts or stops it if needed, and reports the progress. Call it every Interval while the
-// state is Running. After an error, call it again later.
+// Turn is one polling step: it checks the task, starts or stops it if needed, and reports the progress. Call it every Interval
+// while the state is Running. After an error, call it again later.
 //
 // The state Done only says that the task is over, not that it had any effect: Cruise Control also completes a task whose
 // moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
@@ -95,7 +96,7 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	}
 	p, err := e.advance(ctx, o)
 	if err == nil && p.State == executor.Running && o.Stop && e.Clock.Since(e.stopOrderedAt) > stopTimeout {
-		p = e.giveUpStop(p)
+		p = e.progressAfterStopTimeout(p)
 	}
 	if err == nil && p.State != executor.Running {
 		p.Warnings = append(p.Warnings, e.throttleWarnings...)
@@ -103,11 +104,13 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	return p, err
 }
 
-// giveUpStop ends a stop that has exceeded stopTimeout. Cruise Control may hang, and the remaining reassignments may
-// belong to somebody else or need a broker that is gone.
-func (e *Execution) giveUpStop(last executor.Progress) executor.Progress {
+// progressAfterStopTimeout returns the final progress for when the replicas are still moving stopTimeout after the caller asked
+// to stop. The execution does not wait longer, because Cruise Control may hang, and the remaining reassignments may belong to
+// somebody else or need a broker that is gone.
+func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Progress {
 	warning := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
 	if len(last.Waits) > 0 {
+		// The message of the Wait normally names the reassignments that are still in flight. They are the "they" in the warning.
 		warning = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
 	}
 	p := e.progress.finalProgress(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopTimeout.Minutes()))
@@ -116,6 +119,7 @@ func (e *Execution) giveUpStop(last executor.Progress) executor.Progress {
 }
 
 func (e *Execution) advance(ctx context.Context, o Order) (executor.Progress, error) {
+	// Both flags forbid a new task. They differ only for a running task, which the flag Stop cancels and the other lets finish.
 	if !e.Begun && (o.Stop || o.Withdrawn) {
 		return e.progress.finalProgress(executor.Stopped, "Cruise Control had not started"), nil
 	}

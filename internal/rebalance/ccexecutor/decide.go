@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// An Execution has Cruise Control carry out one rebalance, which an Order describes. This file decides what the Execution
-// does next while none of its tasks is running in Cruise Control.
+// An Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in an Order. This file
+// decides what the Execution does next while none of its tasks is running in Cruise Control.
 
 // findOwnTask returns the task of Cruise Control that the execution with this ID has started: the running task, or else the
 // latest one. It recognizes them by their reason parameter, and returns the zero value if there is none.
@@ -99,7 +99,7 @@ func decideIgnoringOthers(o Order, reason string, task cruisecontrol.Task, c Clu
 		return decision{action: actionEnd, state: executor.Failed, message: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:
 		return decision{action: actionDiagnose, request: request, task: task.ID}
-	case o.Withdrawn:
+	case o.Withdrawn: // the caller does not ask to stop, but forbids a new task
 		return decision{action: actionEnd, state: executor.Stopped, message: "Cruise Control no longer executes it"}
 	}
 	return decision{action: actionStart, request: request}

@@ -12,12 +12,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Order describes the rebalance that an Execution asks of Cruise Control. It may change between two calls of Execution.Turn.
+// Order describes the rebalance that an Execution asks of Cruise Control. It may change between two polls (calls of
+// Execution.Turn).
 type Order struct {
 	cruisecontrol.Request
 	// Cordons are the brokers that must get no replicas.
 	Cordons map[int32]bool
-	// Stop asks to stop the running task. Withdrawn lets a running task finish, but keeps a new one from starting.
+	// Stop and Withdrawn both keep a new task from starting. The first also stops a running task, while the second lets it finish.
 	Stop, Withdrawn bool
 }
 
@@ -61,6 +62,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 		return Cluster{}, err
 	}
 	partitions, err := kafka.Partitions(ctx)
+	// Kafka 3 does not list stopped brokers, so they are added from the assignments of the partitions.
 	c := Cluster{brokers: registration.WithStopped(partitions).Brokers, hasReplicas: map[int32]bool{}}
 	for i := range partitions {
 		p := &partitions[i]

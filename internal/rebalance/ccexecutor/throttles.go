@@ -90,7 +90,7 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 		if !known && err == nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
-		list = list.OfCopies()
+		list = list.OfCopies() // keep only the entries that a reassignment has set
 		if len(list.Followers) > 0 {
 			leftovers[topic] = list
 		}

@@ -9,9 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. These reassignments
-// are p.Replaces: they are in flight, and the plan p is going to replace them. Each becomes a step (the planned change of one
-// partition) of the returned proposal. An Executor treats them as its own, so running it with Settings.Stop cancels them.
+// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. The field p.Replaces
+// lists these reassignments, which are in flight and which the plan p is going to replace. Each becomes a step (the planned
+// change of one partition) of the returned proposal. An Executor treats them as its own, so running it with Settings.Stop
+// cancels them.
 //
 // A stop also resets the throttles to Proposal.Throttles. Adopt fills that field with the current throttles, except for those
 // that should be removed together with the reassignments:

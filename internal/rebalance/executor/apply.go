@@ -10,17 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// This file sends the writes that one call of Executor.Turn has decided on, and records Kafka's answers in the executor's
-// history. A step is the planned change of one partition. A permanent error is one that retrying cannot fix, such as a
-// missing ACL.
+// This file sends the writes that one iteration of the executor (a call of Executor.Turn) has decided on, and records Kafka's
+// answers in the executor's history. A step is the planned change of one partition. A permanent error is one that retrying
+// cannot fix, such as a missing ACL.
 
 var errNotAnswered = errors.New("kafka did not answer for it")
 
 // apply sends the writes of a decision to Kafka. It is safe to fail after any of them, because the next call of Turn decides
 // again from the state that it observes.
-func (e *Executor) apply(ctx context.Context, d *decision) error {
-	for _, write := range []func(context.Context, *decision) error{e.sendCancellations, e.addThrottledReplicas,
-		e.setRates, e.assignDirs, e.dropChangedPartitions, e.sendReassignments, e.sendElections, e.removeThrottledReplicas} {
+func (e *Executor) apply(ctx context.Context, d *decisionState) error {
+	for _, write := range []func(context.Context, *decisionState) error{e.sendCancellations, e.addThrottledReplicas,
+		e.setRates, e.assignDirs, e.discardOutdatedLeaderChanges, e.sendReassignments, e.sendElections, e.removeThrottledReplicas} {
 		if err := write(ctx, d); err != nil {
 			return err
 		}
@@ -28,7 +28,7 @@ func (e *Executor) apply(ctx context.Context, d *decision) error {
 	return nil
 }
 
-func (e *Executor) sendCancellations(ctx context.Context, d *decision) error {
+func (e *Executor) sendCancellations(ctx context.Context, d *decisionState) error {
 	if len(d.cancellations) == 0 {
 		return nil
 	}
@@ -50,7 +50,7 @@ func (e *Executor) sendCancellations(ctx context.Context, d *decision) error {
 
 // addThrottledReplicas adds entries to the throttled replicas configs of topics. If Kafka refuses that for a topic, the new
 // copies of that topic are postponed.
-func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error {
+func (e *Executor) addThrottledReplicas(ctx context.Context, d *decisionState) error {
 	if len(d.throttledReplicasToAdd) == 0 {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error 
 	for _, topic := range slices.Sorted(maps.Keys(d.throttledReplicasToAdd)) {
 		topicErr, answered := answers[topic]
 		if !isPermanent(err) && !isPermanent(topicErr) { // after a permanent error, the write surely had no effect
-			e.history.recordThrottleEntries(topic, d.throttledReplicasToAdd[topic], true)
+			e.history.recordThrottleEntries(topic, d.throttledReplicasToAdd[topic], entriesAdded)
 		}
 		if !answered {
 			topicErr = errNotAnswered
@@ -66,16 +66,16 @@ func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error 
 		switch {
 		case err != nil:
 		case topicErr != nil:
-			e.history.recordRefusal(topicKey(topic), d.observation.at, fmt.Errorf("throttle topic %s: %w", topic, topicErr))
+			e.history.recordRefusal(wholeTopicKey(topic), d.observation.at, fmt.Errorf("throttle topic %s: %w", topic, topicErr))
 			d.postponeCopies(func(s *step) bool { return s.Topic == topic })
 		default:
-			delete(e.history.refusals, topicKey(topic))
+			delete(e.history.refusals, wholeTopicKey(topic))
 		}
 	}
 	return err
 }
 
-func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) error {
+func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decisionState) error {
 	if len(d.throttledReplicasToRemove) == 0 {
 		return nil
 	}
@@ -89,11 +89,12 @@ func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) err
 		if !isPermanent(err) {
 			// After an error such as a timeout the entries may be gone. The next observation shows whether they are.
 			previousRefusal = refusal{}
-			e.history.recordThrottleEntries(topic, entries, false)
+			e.history.recordThrottleEntries(topic, entries, entriesRemoved)
 		}
 		delete(e.history.refusedRemovals, topic)
 		if err != nil {
-			previousRefusal.backoff = min(previousRefusal.backoff, restoreTimeout/12) // so that several retries fit into restoreTimeout
+			// Several retries have to fit into the time that the executor has for undoing its throttles at the end.
+			previousRefusal.backoff = min(previousRefusal.backoff, throttleRestoreTimeout/12)
 			e.history.refusedRemovals[topic] = previousRefusal.withError(d.observation.at, err)
 		}
 	}
@@ -102,12 +103,12 @@ func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) err
 
 // setRates sets the replication throttle rates of brokers. If that fails for a broker, the new copies to, from and within
 // that broker are postponed.
-func (e *Executor) setRates(ctx context.Context, d *decision) error {
+func (e *Executor) setRates(ctx context.Context, d *decisionState) error {
 	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
 		err := e.kafka.SetThrottleRates(ctx, id, d.rates[id])
 		if !isPermanent(err) { // after a permanent error, the write surely had no effect
-			e.history.brokers.rates[id] = observed.From(d.rates[id], err)
-			e.history.writtenRates[id] = e.history.brokers.rates[id]
+			e.history.brokers.throttleRates[id] = observed.From(d.rates[id], err)
+			e.history.writtenRates[id] = e.history.brokers.throttleRates[id]
 			e.history.throttledBrokers[id] = e.history.throttledBrokers[id] || !sameRates(d.rates[id], d.originalRates(id))
 		}
 		if ctx.Err() != nil {
@@ -122,21 +123,24 @@ func (e *Executor) setRates(ctx context.Context, d *decision) error {
 
 // postponeUnthrottledMoves handles a broker whose throttle rates could not be set. It removes from the decision the new
 // copies to, from and within that broker, so that they do not run unthrottled. They are tried again after a backoff.
-func (e *Executor) postponeUnthrottledMoves(d *decision, id int32, err error) {
+func (e *Executor) postponeUnthrottledMoves(d *decisionState, id int32, err error) {
+	// The executor limits its attempts to give a broker that is down its original rates back.
 	if !d.isUp(id) {
-		e.history.failedRestores[id]++
+		e.history.failedRateRestores[id]++
 	}
-	e.history.recordDenial(d.observation.at, err)
+	e.history.recordIfFatal(d.observation.at, err) // fails the whole rebalance if the error is permanent and keeps coming
 	postponed := d.postponeCopies(func(s *step) bool {
 		return slices.Contains(s.existingReplicas, id) || slices.Contains(s.nextAssignment, id)
 	})
 	for tp := range d.targetLogDirs[id] {
-		isStarting := func(p dirMove) bool { return p.broker.ID == id && p.startsOrIsCancelled && p.copiedBytes < 0 }
+		// A move between log directories has a negative copiedBytes until it has started. Cancellations are not postponed.
+		isStarting := func(p dirMove) bool { return p.broker.ID == id && p.hasNewRequest && p.copiedBytes < 0 }
 		if slices.ContainsFunc(d.findStep(tp.Topic, tp.Partition).dirMoves, isStarting) {
 			delete(d.targetLogDirs[id], tp)
 			postponed = append(postponed, tp)
 		}
 	}
+	// Each postponed partition gets its own backoff.
 	for _, tp := range postponed {
 		e.history.recordRefusal(tp, d.observation.at, err)
 	}
@@ -144,7 +148,7 @@ func (e *Executor) postponeUnthrottledMoves(d *decision, id int32, err error) {
 
 // postponeCopies removes from the decision the reassignments that would start to copy replicas, if shouldPostpone returns
 // true for their step. It returns their partitions.
-func (d *decision) postponeCopies(shouldPostpone func(*step) bool) (postponed []observed.TopicPartition) {
+func (d *decisionState) postponeCopies(shouldPostpone func(*step) bool) (postponed []observed.TopicPartition) {
 	for topic, partitions := range d.reassignments {
 		for id := range partitions {
 			if s := d.findStep(topic, id); len(s.addingReplicas) > 0 && shouldPostpone(s) {
@@ -160,7 +164,7 @@ func (d *decision) postponeCopies(shouldPostpone func(*step) bool) (postponed []
 }
 
 // assignDirs tells brokers which log directories replicas have to go to. If a broker refuses, the step is tried again later.
-func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
+func (e *Executor) assignDirs(ctx context.Context, d *decisionState) error {
 	for _, id := range slices.Sorted(maps.Keys(d.targetLogDirs)) {
 		answers, err := e.kafka.AlterReplicaLogDirs(ctx, id, d.targetLogDirs[id])
 		if ctx.Err() != nil {
@@ -187,7 +191,7 @@ func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 	return nil
 }
 
-func (e *Executor) sendReassignments(ctx context.Context, d *decision) error {
+func (e *Executor) sendReassignments(ctx context.Context, d *decisionState) error {
 	if len(d.reassignments) == 0 {
 		return nil
 	}
@@ -226,7 +230,7 @@ func (e *Executor) sendReassignments(ctx context.Context, d *decision) error {
 	return nil
 }
 
-func (e *Executor) sendElections(ctx context.Context, d *decision) error {
+func (e *Executor) sendElections(ctx context.Context, d *decisionState) error {
 	if len(d.elections) == 0 {
 		return nil
 	}
@@ -236,7 +240,7 @@ func (e *Executor) sendElections(ctx context.Context, d *decision) error {
 	}
 	for _, tp := range d.elections {
 		e.history.electionAttempts[tp]++
-		e.history.recordDenial(d.observation.at, answers[tp])
+		e.history.recordIfFatal(d.observation.at, answers[tp])
 		if isCoordinatorTopic(tp.Topic) {
 			e.history.coordinatorMovedAt = d.observation.at
 		}

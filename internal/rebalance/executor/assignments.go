@@ -21,11 +21,11 @@ import (
 //   - Kafka has refused the last attempt.
 //   - Kafka would refuse the intermediate assignment, because it names a broker that is unregistered or may be cordoned.
 //   - The metadata may be stale, so that an intermediate assignment could delete a replica that was already copied.
-func (d *decision) nextAssignment(s *step) (assignment, adding []int32) {
+func (d *decisionState) nextAssignment(s *step) (assignment, adding []int32) {
 	missing := brokerids.Without(s.To, s.existingReplicas)
 	leaving := brokerids.Without(s.existingReplicas, s.To)
 	_, refused := d.history.refusals[s.key()]
-	if len(missing) <= 1 || refused || d.mayHaveUnseenReplicas(s) {
+	if len(missing) <= 1 || refused || d.metadataMayLackNewReplicas(s) {
 		return s.To, missing
 	}
 	if len(missing) > len(leaving) {
@@ -52,7 +52,7 @@ func (d *decision) nextAssignment(s *step) (assignment, adding []int32) {
 
 // intermediateOrTarget returns the given intermediate assignment if Kafka accepts all its brokers, and otherwise the target
 // assignment. adding are the replicas that the returned assignment adds.
-func (d *decision) intermediateOrTarget(s *step, assignment, missing []int32) (next, adding []int32) {
+func (d *decisionState) intermediateOrTarget(s *step, assignment, missing []int32) (next, adding []int32) {
 	for _, id := range assignment {
 		if !d.brokers[id].isAssignable() {
 			return s.To, missing
@@ -103,8 +103,11 @@ func isBetweenFromAndTo(s *proposal.Step, replicas []int32) bool {
 	return true
 }
 
-// isOwnReassignment reports whether a reassignment in flight is one that the step asks for. Kafka may list a replica
-// that the step removes as being added, too, if an earlier reassignment to its broker was overwritten.
+// isOwnReassignment reports whether a reassignment in flight is one that the step asks for. Normally it adds only brokers of
+// To, and removes none of them.
+//
+// There is one exception. If a reassignment to a broker was overwritten, Kafka may list that broker in both Adding and
+// Removing. Such a broker is ignored in Adding if it is in From.
 func isOwnReassignment(s *proposal.Step, p *observed.Partition) bool {
 	adding := brokerids.Without(p.Adding, brokerids.Both(p.Removing, s.From))
 	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) &&

@@ -46,14 +46,14 @@ type copyTraffic struct {
 	unfinishedBytes int64
 	// produceRate is the bytes per second that producers write to the throttled partitions.
 	produceRate float64
-	// hasForeignCatchUp reports that a follower which somebody else has throttled is out of sync. The broker's throttle rate
-	// also applies to that follower, so the rate must not be lower than before the rebalance.
+	// hasLaggingFollowerThrottledByOthers reports that a follower which somebody else has throttled is out of sync. The
+	// broker's throttle rate also applies to that follower, so the rate must not be lower than before the rebalance.
 	//
 	// paused reports that the copies have to be throttled to a standstill, because a disk would become too full.
-	hasForeignCatchUp, paused bool
+	hasLaggingFollowerThrottledByOthers, paused bool
 }
 
-func (d *decision) indexBrokers() {
+func (d *decisionState) indexBrokers() {
 	d.brokers = make(map[int32]*broker, len(d.observation.registration.Brokers))
 	cluster := observed.Cluster{LogDirs: d.observation.dirs}
 	for _, r := range d.observation.registration.Brokers {
@@ -79,10 +79,16 @@ func (d *decision) indexBrokers() {
 }
 
 // isUp reports whether a broker is registered and not fenced.
-func (d *decision) isUp(id int32) bool { return d.brokers[id] != nil && !d.brokers[id].Fenced }
+func (d *decisionState) isUp(id int32) bool { return d.brokers[id] != nil && !d.brokers[id].Fenced }
 
 // isAssignable reports whether Kafka is known to accept assignments that name the broker.
 func (b *broker) isAssignable() bool { return b != nil && b.cordonKnown && !b.cordoned }
+
+// Values for the parameter future of findLog and observed.FindReplica.
+const (
+	currentLog = false
+	futureLog  = true
+)
 
 // findLog returns the broker's log of a partition, and the index of its log directory. The index is -1 if there is no such
 // log. If future is set, it looks for the future log, which is the new copy during a move between log directories.
@@ -113,7 +119,7 @@ func (f *copyTraffic) addCopy(bytes int64) {
 }
 
 // addCopyTraffic adds the copies in flight, and those that have yet to start, to the traffic of their brokers.
-func (d *decision) addCopyTraffic() {
+func (d *decisionState) addCopyTraffic() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		switch s.phase {
@@ -143,10 +149,12 @@ func (d *decision) addCopyTraffic() {
 
 // addCopiesInFlight adds the bytes that a reassignment still has to copy to its brokers and log directories. A new replica
 // counts as traffic only while it is catching up: not while its broker is down, and not once it is in the ISR.
-func (d *decision) addCopiesInFlight(s *step) {
+func (d *decisionState) addCopiesInFlight(s *step) {
 	size := d.replicaSize(s)
+	// Removing the leader of a partition of __consumer_offsets or a similar topic moves a group or transaction coordinator.
+	// Only a few coordinators may move at a time, so the ones in flight are counted.
 	if isCoordinatorTopic(s.Topic) && slices.Contains(s.current.Removing, s.current.Leader) {
-		d.coordinatorMoves++
+		d.coordinatorLeaderChanges++
 	}
 	for _, id := range s.addingReplicas {
 		b := d.brokers[id]
@@ -154,7 +162,7 @@ func (d *decision) addCopiesInFlight(s *step) {
 			continue
 		}
 		c := replicaCopy{step: s, broker: b}
-		replica, dirIndex := b.findLog(s.key(), false)
+		replica, dirIndex := b.findLog(s.key(), currentLog)
 		if dirIndex >= 0 {
 			c.dir = &b.dirs[dirIndex]
 		} else {
@@ -184,10 +192,10 @@ type replicaCopy struct {
 }
 
 // replicaSize is the current size of the leader's log, or else the size in the proposal.
-func (d *decision) replicaSize(s *step) int64 {
+func (d *decisionState) replicaSize(s *step) int64 {
 	if s.current != nil {
 		if b := d.brokers[s.current.Leader]; b != nil {
-			if replica, dir := b.findLog(s.key(), false); dir >= 0 {
+			if replica, dir := b.findLog(s.key(), currentLog); dir >= 0 {
 				return replica.Bytes
 			}
 		}

@@ -11,18 +11,18 @@ import (
 )
 
 // A step is the planned change of one partition, from the assignment From to the assignment To. This file compares each step
-// with what Kafka shows, to find its phase: finished, copying, ready to start, and so on. Every call of Executor.Turn does
-// that anew.
+// with what Kafka shows, to find its phase: finished, copying, ready to start, and so on. Every iteration of the executor (a
+// call of Executor.Turn) does that anew, in a new decisionState, which holds the input and the results of that iteration.
 
 // classify builds d.steps: it pairs each step of the proposal with its observed partition, and finds the step's phase. Steps
 // and partitions are both sorted by topic and partition, so one pass is enough.
-func (d *decision) classify() {
+func (d *decisionState) classify() {
 	d.steps = make([]step, len(d.proposal.Steps))
 	next := 0
 	for i := range d.steps {
 		s := &d.steps[i]
 		s.Step = &d.proposal.Steps[i]
-		s.previousTurn = d.history.steps[i]
+		s.previousIteration = d.history.steps[i]
 		for next < len(d.observation.partitions) && observed.Compare(d.observation.partitions[next].Key(), s.key()) < 0 {
 			next++
 		}
@@ -33,7 +33,7 @@ func (d *decision) classify() {
 	}
 }
 
-func (d *decision) classifyStep(s *step) {
+func (d *decisionState) classifyStep(s *step) {
 	switch {
 	case s.current == nil || s.current.Unlisted:
 		if d.shouldWaitForMetadata(s) || s.current != nil {
@@ -49,8 +49,8 @@ func (d *decision) classifyStep(s *step) {
 	default:
 		planned := s.Step
 		d.adaptTargetOrder(s, planned)
-		if furthest := d.furthestAssignment(s); furthest != s.current {
-			s.current = furthest
+		if closest := d.partitionClosestToTarget(s); closest != s.current {
+			s.current = closest
 			d.adaptTargetOrder(s, planned)
 		}
 		d.classifyNotReassigning(s)
@@ -87,10 +87,10 @@ type step struct {
 	// current is the partition as Kafka shows it, or nil if it is missing from the metadata.
 	current *observed.Partition
 	phase   phase
-	// previousTurn is what the previous call of Turn has found out.
-	previousTurn stepHistory
-	// hasForeignLeader reports that To was adapted to a preferred leader that somebody else has chosen.
-	hasForeignLeader bool
+	// previousIteration is what the previous call of Turn has found out.
+	previousIteration stepHistory
+	// hasExternalLeaderChange reports that To was adapted to a preferred leader that somebody else has chosen.
+	hasExternalLeaderChange bool
 	// copiedBytes is what the step contributes to Progress.Copied.
 	copiedBytes int64
 	// existingReplicas are the replicas without those that are being added.
@@ -139,14 +139,14 @@ func (s *step) setReason(reason Reason, format string, args ...any) {
 
 // shouldWaitForMetadata records that the metadata of a partition looks stale, and reports whether to keep waiting for newer
 // metadata. It returns false once the metadata has looked stale for maxMetadataLag.
-func (d *decision) shouldWaitForMetadata(s *step) bool {
+func (d *decisionState) shouldWaitForMetadata(s *step) bool {
 	d.possiblyStalePartitions = append(d.possiblyStalePartitions, s.key())
 	since, known := d.history.staleSince[s.key()]
 	return !known || d.observation.at.Sub(since) < maxMetadataLag
 }
 
 // classifyInFlight sets the phase of a step whose partition is being reassigned, by this step or by somebody else.
-func (d *decision) classifyInFlight(s *step) {
+func (d *decisionState) classifyInFlight(s *step) {
 	if !isOwnReassignment(s.Step, s.current) {
 		s.markWaiting(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
 		return
@@ -181,14 +181,14 @@ const replicasChangedMessage = "its replicas are %v now: they were changed after
 const noLeaderMessage = "the partition has no leader to copy from; start a broker that has a replica in sync"
 
 // classifyNotReassigning sets the phase of a step whose partition Kafka does not show as being reassigned.
-func (d *decision) classifyNotReassigning(s *step) {
+func (d *decisionState) classifyNotReassigning(s *step) {
 	replicas := s.current.Replicas
 	s.existingReplicas = replicas
 	sent, hasSentAssignment := d.history.acceptedAssignments[s.key()]
 	if hasSentAssignment && d.awaitsMetadata(s, sent) {
 		s.phase = copying
 		s.addingReplicas = brokerids.Without(sent.replicas, replicas)
-		if d.observation.at.Sub(sent.lastSeenAt) > 2*maxTurnInterval {
+		if d.observation.at.Sub(sent.lastSeenAt) > 2*maxIterationInterval {
 			s.setReason(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
 		}
 		return
@@ -206,7 +206,7 @@ func (d *decision) classifyNotReassigning(s *step) {
 }
 
 // awaitsMetadata reports whether the brokers may not yet show the result of an assignment that Kafka has accepted.
-func (d *decision) awaitsMetadata(s *step, sent acceptedAssignment) bool {
+func (d *decisionState) awaitsMetadata(s *step, sent acceptedAssignment) bool {
 	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) &&
 		isBetweenFromAndTo(s.Step, s.current.Replicas) && d.observation.at.Sub(sent.lastSeenAt) < maxMetadataLag
 }
@@ -224,11 +224,11 @@ func mayBeStale(s *proposal.Step, replicas []int32, hasSentAssignment bool) bool
 
 // classifyAtTarget sets the phase of a step whose partition has its target assignment. Moves between log directories or a leader
 // election may be left.
-func (d *decision) classifyAtTarget(s *step) {
+func (d *decisionState) classifyAtTarget(s *step) {
 	preferred := s.To[0]
 	switch {
 	case len(s.LogDirs) > 0 && d.needsDirMoves(s):
-	case s.current.Leader != preferred && s.Elects() && d.isNewlyDemoted(preferred):
+	case s.current.Leader != preferred && s.Elects() && d.isDemotedSinceProposal(preferred):
 		s.markSkipped(leaderWasDemotedMessage, preferred)
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.shouldElect(s):
 		s.phase = electing
@@ -238,13 +238,13 @@ func (d *decision) classifyAtTarget(s *step) {
 }
 
 // classifyBeforeTarget sets the phase of a step whose partition does not have its target assignment yet.
-func (d *decision) classifyBeforeTarget(s *step) {
+func (d *decisionState) classifyBeforeTarget(s *step) {
 	if why := d.explainObsoleteStep(s); why != "" {
 		s.markSkipped("%s", why)
 		return
 	}
 	s.phase = ready
-	if d.waitsAfterRefusal(s, s.key()) {
+	if d.blockStepIfKafkaRefused(s, s.key()) {
 		return
 	}
 	s.nextAssignment, s.addingReplicas = d.nextAssignment(s)
@@ -260,8 +260,8 @@ func (d *decision) classifyBeforeTarget(s *step) {
 
 // explainObsoleteStep says why a step has to be skipped because one of its target brokers has been demoted, unregistered or
 // cordoned. It returns "" if the step still applies.
-func (d *decision) explainObsoleteStep(s *step) string {
-	if slices.Index(s.existingReplicas, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
+func (d *decisionState) explainObsoleteStep(s *step) string {
+	if slices.Index(s.existingReplicas, s.To[0]) != 0 && d.isDemotedSinceProposal(s.To[0]) {
 		return fmt.Sprintf(leaderWasDemotedMessage, s.To[0])
 	}
 	for _, id := range s.To {
@@ -279,8 +279,8 @@ func (d *decision) explainObsoleteStep(s *step) string {
 }
 
 // classifyCopy finds out whether a step whose next assignment adds replicas has to wait.
-func (d *decision) classifyCopy(s *step) {
-	if d.waitsAfterRefusal(s, topicKey(s.Topic)) {
+func (d *decisionState) classifyCopy(s *step) {
+	if d.blockStepIfKafkaRefused(s, wholeTopicKey(s.Topic)) {
 		return
 	}
 	if s.current.Leader < 0 {

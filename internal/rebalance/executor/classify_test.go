@@ -85,7 +85,7 @@ func TestStoppingARebalanceCancelsRunningCopiesAndRestoresTheirAssignments(t *te
 }
 
 // Without an old replica in sync, a cancelled reassignment would lose records.
-func TestStoppingARebalanceKeepsAReassignmentWhileNoOldReplicaIsInSync(t *testing.T) {
+func TestReassignmentIsNotCanceledIfNoOldReplicaIsInSync(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb)})
 	w.Create("t", [][]int32{{0, 3}}, gb)

@@ -8,7 +8,7 @@ import (
 
 // startReadySteps starts the reassignments of as many steps as the concurrency limits allow. A step is the planned change of
 // one partition. The limits are per broker, so the work is spread over all brokers.
-func (d *decision) startReadySteps() {
+func (d *decisionState) startReadySteps() {
 	var candidates []candidate
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -47,7 +47,7 @@ type candidate struct {
 	busiestBrokerBytes, allBrokersBytes int64
 }
 
-func (d *decision) newCandidate(s *step, leader *broker) candidate {
+func (d *decisionState) newCandidate(s *step, leader *broker) candidate {
 	c := candidate{step: s, busiestBrokerBytes: leader.outbound.unfinishedBytes, allBrokersBytes: leader.outbound.unfinishedBytes}
 	for _, id := range s.addingReplicas {
 		inboundBytes := d.brokers[id].inbound.unfinishedBytes
@@ -58,18 +58,19 @@ func (d *decision) newCandidate(s *step, leader *broker) candidate {
 }
 
 // tryReorder starts a step that only reorders or removes replicas, if the limits on leader changes allow it.
-func (d *decision) tryReorder(s *step) {
-	if d.reorderCount >= d.maxLeaderMoves() || d.movesCoordinator(s) && !d.tryMoveCoordinator() {
+func (d *decisionState) tryReorder(s *step) {
+	if d.reorderCount >= d.maxLeaderMoves() || d.movesCoordinator(s) && !d.tryReserveCoordinatorChange() {
 		return
 	}
 	d.reorderCount++
 	d.startReassignment(s)
 }
 
-// tryCopy starts a step that copies replicas, if its brokers are below their limits and have enough disk space.
-func (d *decision) tryCopy(s *step) {
+// tryCopy starts a step that copies replicas, if its brokers are below their limits and have enough disk space. The topic's
+// throttled replicas configs must also have room for the step's entries.
+func (d *decisionState) tryCopy(s *step) {
 	leader := d.brokers[s.current.Leader]
-	if !d.hasCopySlots(s, leader) || !d.areThrottlesKnown(s) || !d.tryReserveListRoom(s) {
+	if !d.hasCopySlots(s, leader) || !d.areThrottlesKnown(s) || !d.tryReserveThrottleEntries(s) {
 		return
 	}
 	size := max(s.Bytes, d.replicaSize(s))
@@ -80,7 +81,7 @@ func (d *decision) tryCopy(s *step) {
 			return
 		}
 	}
-	if d.movesCoordinator(s) && !d.tryMoveCoordinator() {
+	if d.movesCoordinator(s) && !d.tryReserveCoordinatorChange() {
 		return
 	}
 	for _, id := range s.addingReplicas {
@@ -98,12 +99,12 @@ func (d *decision) tryCopy(s *step) {
 
 // movesCoordinator reports whether the next assignment removes the leader of a partition of __consumer_offsets or a similar
 // internal topic. The group or transaction coordinator then moves to another broker, and has to reload its state.
-func (d *decision) movesCoordinator(s *step) bool {
+func (d *decisionState) movesCoordinator(s *step) bool {
 	return isCoordinatorTopic(s.Topic) && !slices.Contains(s.nextAssignment, s.current.Leader)
 }
 
 // startReassignment adds the next assignment of a step to the reassignments that this decision sends to Kafka.
-func (d *decision) startReassignment(s *step) {
+func (d *decisionState) startReassignment(s *step) {
 	if d.reassignments[s.Topic] == nil {
 		d.reassignments[s.Topic] = map[int32][]int32{}
 	}

@@ -18,9 +18,9 @@ import (
 //   - All staying replicas are in the ISR and caught up.
 //   - At least one staying replica is in the ISR and caught up, and no deleted replica is in the ISR or caught up.
 //
-// If the offsets were not read in this call of Executor.Turn, it requests a new reading and returns false. If deleting is not
+// If the offsets were not read in this iteration of the executor, it requests a new reading and returns false. If deleting is not
 // safe, it records in s why the partition has to wait.
-func (d *decision) canDeleteReplicas(s *step, staying, deleted []int32) bool {
+func (d *decisionState) canDeleteReplicas(s *step, staying, deleted []int32) bool {
 	previousEnd, hasPreviousEnd := d.observation.logs.previousEnds[s.key()]
 	if !d.observation.polledAt.Equal(d.observation.at) {
 		d.needsBrokerPoll = true
@@ -45,7 +45,7 @@ func (d *decision) canDeleteReplicas(s *step, staying, deleted []int32) bool {
 }
 
 // tryCancel adds the cancellation of a partition's reassignment to the decision if that is safe. It reports whether it did.
-func (d *decision) tryCancel(s *step) bool {
+func (d *decisionState) tryCancel(s *step) bool {
 	if s.cancelled || !s.current.Reassigning() {
 		return false
 	}
@@ -55,6 +55,7 @@ func (d *decision) tryCancel(s *step) bool {
 			return false
 		}
 	}
+	// Replicas on brokers that will never return are not waited for, unless the partition has no others.
 	staying := brokerids.Without(s.existingReplicas, d.settings.Lost)
 	if len(staying) == 0 {
 		staying = s.existingReplicas

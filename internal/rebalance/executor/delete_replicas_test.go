@@ -49,7 +49,7 @@ func TestStoppingARebalanceKeepsANewReplicaThatIsNeededInTheISR(t *testing.T) {
 	}
 }
 
-func TestCopyThatCannotBeCancelledDoesNotFillADisk(t *testing.T) {
+func TestReassignmentIsPausedIfItWouldFillADiskAndCannotBeCanceled(t *testing.T) {
 	t.Parallel()
 	w, e := halfRepaired(t)
 	w.Fill(2, "/data", 950*gb)

@@ -9,22 +9,22 @@ import (
 
 // electLeaders requests preferred leader elections for partitions that have their target assignment. Reordering the
 // replicas alone does not change the leader.
-func (d *decision) electLeaders() {
+func (d *decisionState) electLeaders() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase != electing || len(d.elections) >= d.maxLeaderMoves() {
 			continue
 		}
-		if !isCoordinatorTopic(s.Topic) || d.tryMoveCoordinator() {
+		if !isCoordinatorTopic(s.Topic) || d.tryReserveCoordinatorChange() {
 			d.elections = append(d.elections, s.key())
 		}
 	}
 }
 
 const (
-	// maxElections limits how often the election of a partition's preferred leader is requested. After that, the election is
-	// left to Kafka (auto.leader.rebalance.enable).
-	maxElections = 3
+	// maxElectionAttempts limits how often the election of a partition's preferred leader is requested. After that, the
+	// election is left to Kafka (auto.leader.rebalance.enable).
+	maxElectionAttempts = 3
 	// maxCoordinatorMoves limits how many coordinators load their state at a time after a change of the leader.
 	// coordinatorReloadInterval is the pause between two such batches.
 	maxCoordinatorMoves       = 5
@@ -37,27 +37,28 @@ func isCoordinatorTopic(topic string) bool {
 	return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state"
 }
 
-// tryMoveCoordinator reports whether the leader of one more partition of a coordinator topic may change now. If so, it counts
-// the change against maxCoordinatorMoves.
-func (d *decision) tryMoveCoordinator() bool {
-	if d.coordinatorMoves >= maxCoordinatorMoves || d.observation.at.Sub(d.history.coordinatorMovedAt) < coordinatorReloadInterval {
+// tryReserveCoordinatorChange reports whether the leader of one more partition of a coordinator topic may change now. If so, it
+// counts the change against maxCoordinatorMoves.
+func (d *decisionState) tryReserveCoordinatorChange() bool {
+	if d.coordinatorLeaderChanges >= maxCoordinatorMoves || d.observation.at.Sub(d.history.coordinatorMovedAt) < coordinatorReloadInterval {
 		return false
 	}
-	d.coordinatorMoves++
+	d.coordinatorLeaderChanges++
 	return true
 }
 
+// A demoted broker is one that the user has marked as not to lead partitions.
 const leaderWasDemotedMessage = "broker %d, which would lead it, was demoted after the proposal was made"
 
 // shouldElect reports whether to request the election of a partition's preferred leader. It returns false in these cases:
 //
 //   - The broker is down or outside the ISR. Kafka elects it when it is back (auto.leader.rebalance.enable).
-//   - The election has already been requested maxElections times.
+//   - The election has already been requested maxElectionAttempts times.
 //   - The broker was demoted after the proposal was made.
 //   - The broker was demoted earlier, unless the user has specified this very assignment (the mode Assigned).
-func (d *decision) shouldElect(s *step) bool {
+func (d *decisionState) shouldElect(s *step) bool {
 	preferred := s.To[0]
-	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElections &&
-		!d.isNewlyDemoted(preferred) &&
+	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElectionAttempts &&
+		!d.isDemotedSinceProposal(preferred) &&
 		(d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
 }

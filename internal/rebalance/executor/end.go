@@ -11,15 +11,15 @@ import (
 )
 
 // This file decides when the execution of a proposal is over, and warns about the throttles that it leaves behind. A step is
-// the planned change of one partition. A denial is an error that affects all steps and that retrying cannot fix, such as a
+// the planned change of one partition. A fatal error is one that affects all steps and that retrying cannot fix, such as a
 // missing ACL.
 
 const (
 	// cancelTimeout is how long the executor tries to cancel reassignments after it was told to stop. Kafka is left to
 	// complete the reassignments that are still in flight then.
 	cancelTimeout = 2 * time.Minute
-	// restoreTimeout is how long the executor keeps trying to restore the throttles after all steps have ended.
-	restoreTimeout = 3 * time.Minute
+	// throttleRestoreTimeout is how long the executor keeps trying to restore the throttles after all steps have ended.
+	throttleRestoreTimeout = 3 * time.Minute
 )
 
 // stopwatch measures how long a condition has been true. Time in which Kafka could not be observed does not count,
@@ -44,14 +44,16 @@ func (w *stopwatch) tick(now time.Time, conditionHolds bool) {
 
 // setFinalStateIfOver sets the final state in d.progress if the execution is over. It is over when nothing is left to do, or
 // when all steps have ended and the time for restoring the throttles has run out.
-func (d *decision) setFinalStateIfOver() {
+func (d *decisionState) setFinalStateIfOver() {
 	p := &d.progress
-	timeout := restoreTimeout
-	if d.history.denial.isFinal {
+	timeout := throttleRestoreTimeout
+	// Once Kafka has repeated a fatal error for the whole grace period, the execution fails. Restoring the throttles will
+	// probably fail too, so it gets less time.
+	if d.history.fatalError.isGracePeriodOver {
 		timeout = refusalGracePeriod
 	}
 	switch {
-	case d.isIdle && d.observation.hasAllTopics:
+	case d.isIdle && d.observation.isFirstOrFinalCheck:
 	case d.stepsEnded && d.history.restoreTimer.elapsed >= timeout:
 		d.giveUpRestoringThrottles()
 	default:
@@ -65,9 +67,9 @@ func (d *decision) setFinalStateIfOver() {
 	p.Warnings = d.warnings
 	refusalIndex := slices.IndexFunc(p.Waits, func(w Wait) bool { return w.Reason == Refused })
 	switch {
-	case d.history.denial.isFinal:
+	case d.history.fatalError.isGracePeriodOver:
 		p.State = Failed
-		p.Note = d.history.denial.err.Error()
+		p.Note = d.history.fatalError.err.Error()
 	case d.settings.Stop && p.Finished+p.Skipped < p.Partitions:
 		p.State = Stopped
 	case d.failedSteps > 0 && refusalIndex >= 0:
@@ -79,7 +81,7 @@ func (d *decision) setFinalStateIfOver() {
 const removeThrottlesHint = "remove them with `sluice rebalance --stop` or kafka-configs.sh"
 
 // giveUpRestoringThrottles warns about the throttles that could not be restored, and drops the pending writes.
-func (d *decision) giveUpRestoringThrottles() {
+func (d *decisionState) giveUpRestoringThrottles() {
 	if brokers := slices.Sorted(maps.Keys(d.rates)); len(brokers) > 0 {
 		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxListedItems), removeThrottlesHint)
 	}
@@ -94,7 +96,7 @@ func (d *decision) giveUpRestoringThrottles() {
 
 // warnAboutRatesOfDownBrokers warns of brokers that are down and may still have the throttle rates of this rebalance. It
 // leaves out brokers that are being removed, because they are expected to go down.
-func (d *decision) warnAboutRatesOfDownBrokers() {
+func (d *decisionState) warnAboutRatesOfDownBrokers() {
 	var brokers []int32
 	for _, id := range slices.Sorted(maps.Keys(d.history.writtenRates)) {
 		rates, known := d.history.writtenRates[id].Get()
@@ -109,17 +111,17 @@ func (d *decision) warnAboutRatesOfDownBrokers() {
 	}
 }
 
-func (d *decision) warn(format string, args ...any) {
+func (d *decisionState) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
 
-// progressAfterDenial returns the final progress, with the state Failed, for when Sluice's Kafka user has lost the permission to
-// read the cluster.
-func (h *history) progressAfterDenial() Progress {
+// progressAfterFatalError returns the final progress, with the state Failed, for when Sluice's Kafka user has lost the
+// permission to read the cluster.
+func (h *history) progressAfterFatalError() Progress {
 	p := h.progress
 	p.State = Failed
 	p.Again = 0
-	p.Note = h.denial.err.Error()
+	p.Note = h.fatalError.err.Error()
 	p.Waits = nil
 	p.TopicWaits = nil
 	p.Warnings = []string{"reassignments may still be in flight, and throttles may be left; when they have ended, " + removeThrottlesHint}

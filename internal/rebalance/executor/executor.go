@@ -1,7 +1,7 @@
 // Package executor executes a proposal: it moves replicas with limits and throttles, in an efficient order, follows the
 // progress in Kafka, and can be stopped and resumed at any time.
 //
-// The execution of one proposal is called a run. It consists of turns: each call of Executor.Turn observes the cluster,
+// The execution of one proposal is called a run. It consists of iterations: each call of Executor.Turn observes the cluster,
 // decides, and writes to Kafka. A step is the planned change of one partition. All state that must outlast the process is in
 // the proposal and in Kafka.
 package executor
@@ -23,7 +23,7 @@ import (
 
 // Executor executes one proposal, which is a plan of partition reassignments. It is not safe for concurrent use.
 //
-// The state that it keeps in memory between turns only makes it faster: another process can continue from the proposal and
+// The state that it keeps in memory between iterations only makes it faster: another process can continue from the proposal and
 // the state of Kafka.
 type Executor struct {
 	kafka    Kafka
@@ -37,15 +37,17 @@ func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor 
 	return &Executor{kafka: kafka, proposal: p, clock: clock, history: newHistory(p)}
 }
 
-// Turn observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
+// Turn is one iteration: it observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
 // as long as the run is Running. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
-	s.Stop = s.Stop || e.history.denial.isFinal
+	// A fatal error is one that affects all steps and that retrying cannot fix, such as a missing ACL. If Kafka repeats it for
+	// a grace period, the run is stopped and fails.
+	s.Stop = s.Stop || e.history.fatalError.isGracePeriodOver
 	observedState, err := e.observe(ctx, s)
 	if err != nil {
-		e.history.recordDenial(e.clock.Now(), err)
-		if isPermanent(err) && e.history.denial.isFinal {
-			return e.history.progressAfterDenial(), nil
+		e.history.recordIfFatal(e.clock.Now(), err)
+		if isPermanent(err) && e.history.fatalError.isGracePeriodOver {
+			return e.history.progressAfterFatalError(), nil
 		}
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
@@ -54,13 +56,13 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 	err = e.apply(ctx, d)
 	e.history.remember(d)
 	if err != nil {
-		e.history.recordDenial(observedState.at, err)
+		e.history.recordIfFatal(observedState.at, err)
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
 	return d.progress, nil
 }
 
-// decide works out what a turn writes to Kafka. It is pure: the same input yields the same decision. Its stages depend on
+// decide works out what an iteration writes to Kafka. It is pure: the same input yields the same decision. Its stages depend on
 // each other in this order:
 //
 //  1. The brokers, the demoted brokers and the throttle rate come first, because the phase of each step and all limits depend
@@ -72,12 +74,13 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 //     coordinators. They also come before moves between log directories, which get the remaining disk space. The order of
 //     replicas that a cancellation has changed is restored only for partitions on which nothing else starts. During a stop,
 //     reassignments are cancelled instead of started. After cancelTimeout the rest is left to Kafka.
-//  5. Stalled copies are looked for after that, because Stalled is the reason only if no other reason to wait is known.
-//  6. The throttles are derived from what will be in flight after this turn. They are still written to Kafka before the
+//  5. Copies that make no progress are looked for after that. A step is reported as stalled only if the earlier stages have
+//     found no more specific cause, such as a broker that is down.
+//  6. The throttles are derived from what will be in flight after this iteration. They are still written to Kafka before the
 //     reassignments: see the type actions.
-//  7. The progress report comes last, because a run has ended only when a turn has nothing to write.
-func decide(p *proposal.Proposal, observedState *observation, s Settings, h *history) *decision {
-	d := &decision{
+//  7. The progress report comes last, because a run has ended only when an iteration has nothing to write.
+func decide(p *proposal.Proposal, observedState *observation, s Settings, h *history) *decisionState {
+	d := &decisionState{
 		proposal: p, observation: observedState, settings: s, history: h, throttleListBytes: map[string]int{},
 		actions: actions{
 			throttledReplicasToAdd:    map[string]observed.ThrottledReplicas{},
@@ -119,8 +122,9 @@ func decide(p *proposal.Proposal, observedState *observation, s Settings, h *his
 	return d
 }
 
-// decision has the input of one turn, its intermediate results, and the writes to Kafka that the turn has decided on.
-type decision struct {
+// decisionState has the input of one iteration, its intermediate results, and the writes to Kafka that the iteration has
+// decided on.
+type decisionState struct {
 	proposal    *proposal.Proposal
 	observation *observation
 	settings    Settings
@@ -128,21 +132,21 @@ type decision struct {
 
 	steps   []step
 	brokers map[int32]*broker
-	// demoted are the brokers that must not lead partitions. newlyDemoted are the subset that was demoted after the proposal
-	// was made.
-	demoted, newlyDemoted []int32
-	// rate is the replication throttle for each broker and direction, in bytes per second.
-	rate int64
-	// coordinatorMoves counts the partitions of __consumer_offsets and similar topics whose leader is changing. reorderCount
-	// counts the reassignments of this turn that only reorder or remove replicas.
-	coordinatorMoves, reorderCount int
-	// throttleListBytes is the length of each topic's throttled replicas config, including the steps that start in this turn.
+	// demoted are the brokers that must not lead partitions. demotedSinceProposal are the subset that was demoted after the
+	// proposal was made.
+	demoted, demotedSinceProposal []int32
+	// throttleRate is the replication throttle for each broker and direction, in bytes per second.
+	throttleRate int64
+	// coordinatorLeaderChanges counts the partitions of __consumer_offsets and similar topics whose leader is changing.
+	// reorderCount counts the reassignments of this iteration that only reorder or remove replicas.
+	coordinatorLeaderChanges, reorderCount int
+	// throttleListBytes is the length of each topic's throttled replicas config, including the steps that start in this iteration.
 	throttleListBytes map[string]int
 	// possiblyStalePartitions are the partitions whose metadata may be stale.
 	possiblyStalePartitions []observed.TopicPartition
 	// needsBrokerPoll reports that a step waits for a new reading of the brokers' log directories and offsets.
 	needsBrokerPoll bool
-	// cancelledCopies are copies that this turn cancels.
+	// cancelledCopies are copies that this iteration cancels.
 	cancelledCopies []cancelledCopy
 	// copyProgress tracks whether each copy in flight catches up. stalledCopies counts the copies that make no progress.
 	copyProgress  map[replica]Gain
@@ -155,8 +159,9 @@ type decision struct {
 	// failedSteps counts the steps that were given up.
 	failedSteps int
 
-	// stepsEnded reports that no step needs more work, although throttles may be left. isIdle reports that this turn also has
-	// no throttle to restore. The run ends when a turn is idle after it has read the throttles of all topics of the proposal.
+	// stepsEnded reports that no step needs more work, although throttles may be left. isIdle reports that this iteration also has
+	// no throttle to restore. The run ends when an iteration is idle after it has read the throttles of all topics of the
+	// proposal.
 	stepsEnded, isIdle bool
 
 	actions
@@ -165,7 +170,7 @@ type decision struct {
 
 // countForeignReassignments counts the reassignments that somebody else has started. It leaves out offline partitions,
 // because their reassignments copy nothing.
-func (d *decision) countForeignReassignments() (n int) {
+func (d *decisionState) countForeignReassignments() (n int) {
 	for i := range d.observation.partitions {
 		if p := &d.observation.partitions[i]; p.Reassigning() && p.Leader >= 0 {
 			if s := d.findStep(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
@@ -176,7 +181,7 @@ func (d *decision) countForeignReassignments() (n int) {
 	return n
 }
 
-// Settings of a run. They may change between turns, and are all optional.
+// Settings of a run. They may change between iterations, and are all optional.
 type Settings struct {
 	// Throttle is the replication throttle for each broker and direction, in bytes per second. With zero, the executor adapts
 	// the rate to what the cluster can bear.
@@ -251,9 +256,9 @@ type Progress struct {
 	Note string
 }
 
-// Moved returns the fraction of the bytes that has been copied. If Bytes is zero, it returns 1, because there is nothing to
-// copy. The exception is a run with a Note that is not Done, such as a task whose size Cruise Control has not reported yet:
-// then it returns 0.
+// Moved returns the fraction of the bytes that has been copied. If Bytes is zero, it normally returns 1, because there is
+// nothing to copy. It returns 0 instead if Note is set and the state is not Done, for example while Cruise Control has not yet
+// reported the size of its task.
 func (p Progress) Moved() float64 {
 	switch {
 	case p.Bytes > 0:
@@ -319,7 +324,7 @@ type Kafka interface {
 	Quorum(ctx context.Context) (observed.Quorum, error)
 }
 
-// actions are the writes of one turn. They are sent to Kafka in the order of these fields.
+// actions are the writes of one iteration. They are sent to Kafka in the order of these fields.
 type actions struct {
 	cancellations []observed.TopicPartition
 	// throttledReplicasToAdd and the throttle rates take effect before a reassignment starts, because brokers read all three
@@ -330,18 +335,18 @@ type actions struct {
 	targetLogDirs          map[int32]map[observed.TopicPartition]string
 	reassignments          map[string]map[int32][]int32
 	elections              []observed.TopicPartition
-	// throttledReplicasToRemove are removed after the rates: if the process crashes in between, the remaining throttled
-	// replicas show that a rebalance has not finished its cleanup.
+	// throttledReplicasToRemove are sent after the rates have been restored: if the process crashes in between, the remaining
+	// throttled replicas show that a rebalance has not finished its cleanup.
 	throttledReplicasToRemove map[string]observed.ThrottledReplicas
 }
 
-func (a *actions) isEmpty() bool {
+func (a *actions) hasNoWrites() bool {
 	return len(a.cancellations)+len(a.throttledReplicasToAdd)+len(a.rates)+len(a.targetLogDirs)+
 		len(a.reassignments)+len(a.elections)+len(a.throttledReplicasToRemove) == 0
 }
 
 // findStep returns the step of a partition; nil without one.
-func (d *decision) findStep(topic string, partition int32) *step {
+func (d *decisionState) findStep(topic string, partition int32) *step {
 	i, found := slices.BinarySearchFunc(d.steps, partition, func(s step, id int32) int {
 		return cmp.Or(strings.Compare(s.Topic, topic), cmp.Compare(s.Partition, id))
 	})

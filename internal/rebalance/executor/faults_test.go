@@ -46,7 +46,7 @@ func (w *world) restarted(p *proposal.Proposal, s settings) time.Duration {
 	return 0
 }
 
-func TestRebalanceFinishesOnTimeIfTheExecutorRestartsAfterEveryIteration(t *testing.T) {
+func TestRestartingTheExecutorRepeatedlyDoesNotSlowARebalance(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	_, took := w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})

@@ -32,6 +32,7 @@ func (b *broker) checkFreeSpace(d *dir, bytes int64) (reason, why string) {
 	case d.Usable < 0 || d.Total <= 0:
 		return DiskUnknown, fmt.Sprintf("broker %d does not report how much of %s is free; no replica is moved there", b.ID, d.Path)
 	case float64(d.Usable-d.incomingBytes-bytes) < minFreeShareToStart*float64(d.Total):
+		// The caller puts the partition's name in front of the message.
 		return DiskFull, fmt.Sprintf("%s of broker %d has too little space for it: %d %% must stay free; delete data, or add a disk or brokers", d.Path, b.ID, int(100*minFreeShare))
 	}
 	return "", ""
@@ -52,14 +53,14 @@ func (d *dir) wouldBeTooFull(rate int64) bool {
 
 // reserveSpaceForRecentCopies reserves disk space for copies that have completed since the log directories were last read,
 // because the reported free space does not include them yet.
-func (d *decision) reserveSpaceForRecentCopies() {
+func (d *decisionState) reserveSpaceForRecentCopies() {
 	for key, recent := range d.history.recentCopies {
 		s := d.findStep(key.partition.Topic, key.partition.Partition)
 		b := d.brokers[key.broker]
 		if b == nil || s.phase == copying {
 			continue
 		}
-		replica, dirIndex := b.findLog(key.partition, false)
+		replica, dirIndex := b.findLog(key.partition, currentLog)
 		switch {
 		case dirIndex < 0:
 			if dir := b.destinationDir(s.LogDirs[key.broker]); dir != nil {
@@ -73,7 +74,7 @@ func (d *decision) reserveSpaceForRecentCopies() {
 }
 
 // cancelCopiesThatFillDisks cancels copies that would fill a disk, beginning with those that have copied the least.
-func (d *decision) cancelCopiesThatFillDisks() {
+func (d *decisionState) cancelCopiesThatFillDisks() {
 	var copies []*replicaCopy
 	for i := range d.steps {
 		for j := range d.steps[i].copies {
@@ -85,7 +86,7 @@ func (d *decision) cancelCopiesThatFillDisks() {
 			strings.Compare(b.step.Topic, a.step.Topic), cmp.Compare(b.step.Partition, a.step.Partition))
 	})
 	for _, c := range copies {
-		if !c.dir.wouldBeTooFull(d.rate) || c.step.cancelled || !c.step.current.Reassigning() {
+		if !c.dir.wouldBeTooFull(d.throttleRate) || c.step.cancelled || !c.step.current.Reassigning() {
 			continue
 		}
 		if !d.tryCancel(c.step) {
@@ -104,7 +105,7 @@ func (d *decision) cancelCopiesThatFillDisks() {
 
 // pauseCopiesToBroker throttles all copies to the broker of c to a standstill. It is called if c would fill a disk, but
 // cannot be canceled safely. It does nothing if c has already caught up.
-func (d *decision) pauseCopiesToBroker(c *replicaCopy) {
+func (d *decisionState) pauseCopiesToBroker(c *replicaCopy) {
 	if slices.Contains(c.step.current.InSync, c.broker.ID) {
 		return
 	}
@@ -123,8 +124,8 @@ const quotaWindow = 11 * time.Second
 // recordCancelledCopy updates the expected free space of logDir for a copy that is being canceled. Kafka will delete the
 // copiedBytes. Most of the remainingBytes will never arrive, but the broker may fetch some before it learns of the
 // cancellation.
-func (d *decision) recordCancelledCopy(b *broker, logDir *dir, copiedBytes, remainingBytes int64) {
-	lateBytes := min(remainingBytes, max(0, d.rate*int64((cancellationDelay+quotaWindow)/time.Second)-logDir.bytesAfterCancel))
+func (d *decisionState) recordCancelledCopy(b *broker, logDir *dir, copiedBytes, remainingBytes int64) {
+	lateBytes := min(remainingBytes, max(0, d.throttleRate*int64((cancellationDelay+quotaWindow)/time.Second)-logDir.bytesAfterCancel))
 	logDir.incomingBytes -= remainingBytes - lateBytes
 	logDir.bytesAfterCancel += lateBytes
 	logDir.pendingDeletion += copiedBytes

@@ -48,7 +48,7 @@ func (w *world) dirOf(broker int32, topic string, partition int32) string {
 
 // A disk fills up half-way: the newest copies are cancelled in time, the others end, and
 // all goes on when there is room again.
-func TestCopiesAreCanceledBeforeADiskFillsUpAndResumeLater(t *testing.T) {
+func TestReassignmentsAreCanceledBeforeTheyFillADisk(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
 	var from [][]int32
@@ -79,7 +79,7 @@ func TestCopiesAreCanceledBeforeADiskFillsUpAndResumeLater(t *testing.T) {
 
 // Disks are read every ten seconds, and copies end in between. What was still missing of them at the
 // last reading is no room for the next one, whichever process began them.
-func TestFreeSpaceAccountsForACopyThatHasJustFinished(t *testing.T) {
+func TestReassignmentWaitsIfThePreviousOneHasJustUsedUpTheDiskSpace(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []int64{600 * mb, 700 * mb, 800 * mb, 900 * mb} {
 		for _, restarted := range []bool{false, true} {
@@ -106,7 +106,7 @@ func TestFreeSpaceAccountsForACopyThatHasJustFinished(t *testing.T) {
 }
 
 // A broker fetches until it has learnt of a cancellation. The copies that go on leave room for that.
-func TestFreeSpaceAccountsForCanceledCopies(t *testing.T) {
+func TestExecutorReservesDiskSpaceForDataThatArrivesAfterACancellation(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		replicas                 int32

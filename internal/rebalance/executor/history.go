@@ -12,7 +12,7 @@ import (
 
 var errBrokerDown = errors.New("the broker is down")
 
-// history is what an Executor has observed and written in earlier turns (calls of Turn). It is kept only in memory. If it is
+// history is what an Executor has observed and written in earlier iterations (calls of Turn). It is kept only in memory. If it is
 // lost, a new Executor can still continue the run, which is the execution of the proposal.
 type history struct {
 	// onlyChangesLeaders is set if the proposal only changes leaders. Such a run neither reads nor writes throttles, so it
@@ -25,7 +25,9 @@ type history struct {
 	steps []stepHistory
 	// acceptedAssignments has the last assignment of each partition that the controller has accepted from this Executor.
 	acceptedAssignments map[observed.TopicPartition]acceptedAssignment
-	// confirmedAssignments has the assignment closest to its target that Kafka has shown for each partition.
+	// confirmedAssignments has, for each partition, the most advanced assignment that any broker has reported. Unlike
+	// acceptedAssignments, it includes the work of earlier processes. It is used when a stale broker reports an older
+	// assignment.
 	confirmedAssignments map[observed.TopicPartition]*confirmedAssignment
 	// staleSince is the time at which the metadata of each partition began to look stale.
 	staleSince map[observed.TopicPartition]time.Time
@@ -37,19 +39,20 @@ type history struct {
 	// What Kafka has refused.
 
 	// refusals has the refused changes of partitions and topic configs, refusedCancels the refused cancellations, and
-	// refusedRemovals the refused removals of throttled replicas, by topic.
+	// refusedRemovals the refused removals of throttled replicas, by topic. In refusals, a topic config is stored under
+	// wholeTopicKey, which has the partition number -1.
 	refusals, refusedCancels map[observed.TopicPartition]refusal
 	refusedRemovals          map[string]refusal
-	// denial is a missing permission that concerns the whole run. Kafka last repeated it at deniedAt.
-	denial   refusal
-	deniedAt time.Time
+	// fatalError is an error, such as a missing permission, that concerns the whole run. Kafka last repeated it at fatalErrorAt.
+	fatalError   refusal
+	fatalErrorAt time.Time
 
 	// The throttles: what the run has set, and what it has to restore.
 
-	// ownership distinguishes the throttled replicas that this run has added from the ones that somebody else has added.
-	ownership ownership
-	// throttledTopics are the topics that may have throttled replicas. Each turn reads their configs. If readsAllTopics is
-	// set, as in the first and the last turn, it reads the configs of all proposalTopics instead.
+	// throttleOwnership distinguishes the throttled replicas that this run has added from the ones that somebody else has added.
+	throttleOwnership throttleOwnership
+	// throttledTopics are the topics that may have throttled replicas. Each iteration reads their configs. If readsAllTopics is
+	// set, as in the first and the last iteration, it reads the configs of all proposalTopics instead.
 	throttledTopics map[string]bool
 	readsAllTopics  bool
 	proposalTopics  []string
@@ -63,18 +66,18 @@ type history struct {
 	originalRates    map[int32]observed.Value[observed.ThrottleRates]
 	// isResumed reports that an earlier process has begun the run. It is known once hasObserved is set.
 	hasObserved, isResumed bool
-	// failedRestores counts the attempts to restore the rates of each broker that is down.
-	failedRestores map[int32]int
+	// failedRateRestores counts the attempts to restore the rates of each broker that is down.
+	failedRateRestores map[int32]int
 
 	// The adaptive throttle rate.
 
-	// rate is the throttle rate of the last turn, or zero before the first turn. lag is the last reading of follower lag. The
-	// rate is raised or lowered depending on how the next reading compares with it. slowdownCause says why the rate was last
-	// lowered.
+	// rate is the throttle rate of the last iteration, or zero before the first iteration. lag is the last reading of follower
+	// lag. The rate is raised or lowered depending on how the next reading compares with it. slowdownCause says why the rate
+	// was last lowered.
 	rate          int64
 	lag           *lagReading
 	slowdownCause string
-	// wasCopying reports that something was in flight after the last turn.
+	// wasCopying reports that something was in flight after the last iteration.
 	wasCopying bool
 	// produceMeters measure how fast producers write to each watched replica.
 	produceMeters map[replica]produceMeter
@@ -98,14 +101,15 @@ type history struct {
 	stopTimer, restoreTimer stopwatch
 }
 
-// stepHistory is what the last turn has found for a step.
+// stepHistory is what the last iteration has found for a step.
 type stepHistory struct {
 	// wasNeverReassigned reports that this process has observed the partition, and found no sign of a reassignment.
 	wasNeverReassigned bool
-	// isObserved is false before the first turn that has shown the partition.
+	// isObserved is false before the first iteration that has shown the partition.
 	isObserved bool
-	// hasForeignLeader reports that somebody else has chosen another preferred leader. It stays set for the rest of the step.
-	hasForeignLeader bool
+	// hasExternalLeaderChange reports that somebody else has chosen another preferred leader. It stays set for the rest of the
+	// step.
+	hasExternalLeaderChange bool
 	// isFinished and copiedBytes are what the step contributed to the last reported Progress.
 	isFinished  bool
 	copiedBytes int64
@@ -154,13 +158,16 @@ func newHistory(p *proposal.Proposal) history {
 		topics[topic] = true
 	}
 	onlyLeaders := p.OnlyChangesLeaders()
-	if onlyLeaders { // mayHaveJustBeenReassigned needs the log directories of all brokers
+	// Before it changes a leader, the executor checks that the partition has not just been moved. A log on any other broker is
+	// a sign of such a move, so all brokers have to be read.
+	if onlyLeaders {
 		for i := range p.Brokers {
 			brokers[p.Brokers[i].ID] = true
 		}
 	}
-	ownership := newOwnership(p)
-	if ownership.ownsEntriesWithoutStep {
+	owner := newThrottleOwnership(p)
+	// This proposal may have replaced earlier ones, and then also has to restore the rates of their brokers.
+	if owner.includesEarlierProposals {
 		for id := range p.Throttles.Rates {
 			brokers[id] = true
 		}
@@ -169,12 +176,12 @@ func newHistory(p *proposal.Proposal) history {
 	for id := range brokers {
 		original[id] = observed.Known(p.Throttles.Rates[id])
 	}
-	for _, id := range p.Unread() {
+	for _, id := range p.Unread() { // the brokers that did not report their rates when the proposal was made
 		original[id] = observed.Unknown[observed.ThrottleRates](errBrokerDown)
 	}
 	return history{
 		onlyChangesLeaders: onlyLeaders, originalRates: original, steps: make([]stepHistory, len(p.Steps)),
-		failedRestores: map[int32]int{}, ownership: ownership,
+		failedRateRestores: map[int32]int{}, throttleOwnership: owner,
 		confirmedAssignments: map[observed.TopicPartition]*confirmedAssignment{},
 		addedEntries:         map[throttleEntry]bool{},
 		writtenRates:         map[int32]observed.Value[observed.ThrottleRates]{}, throttledBrokers: map[int32]bool{},
@@ -200,7 +207,7 @@ func (h *history) reassignmentBeganAfter(tp observed.TopicPartition, at time.Tim
 	return known && sent.acceptedAt.After(at)
 }
 
-// recordObservation updates the history with a new observation of the cluster, before the turn decides anything.
+// recordObservation updates the history with a new observation of the cluster, before the iteration decides anything.
 func (h *history) recordObservation(v *observation, s Settings) {
 	h.stopTimer.tick(v.at, s.Stop)
 	if v.polledAt.Equal(v.at) {
@@ -208,7 +215,7 @@ func (h *history) recordObservation(v *observation, s Settings) {
 		h.recordDeniedReads(v)
 	}
 	h.brokers = v.brokerObservations
-	if v.hasAllTopics {
+	if v.isFirstOrFinalCheck {
 		h.throttledTopics = map[string]bool{}
 	}
 	for topic, list := range v.throttledReplicas {
@@ -228,22 +235,28 @@ func (h *history) recordObservation(v *observation, s Settings) {
 // recordDeniedReads records the reads that Kafka has denied for lack of a permission, in the same way as denied writes.
 func (h *history) recordDeniedReads(v *observation) {
 	for _, id := range v.brokerIDs {
-		h.recordDenial(v.at, v.rates[id].Err())
-		h.recordDenial(v.at, v.dirs[id].Err())
+		h.recordIfFatal(v.at, v.throttleRates[id].Err())
+		h.recordIfFatal(v.at, v.dirs[id].Err())
 	}
 	for topic, list := range v.throttledReplicas {
 		if isPermanent(list.Err()) {
-			h.recordRefusal(topicKey(topic), v.at, list.Err())
+			h.recordRefusal(wholeTopicKey(topic), v.at, list.Err())
 		}
 	}
 }
+
+// Values for the parameter added of recordThrottleEntries.
+const (
+	entriesAdded   = true
+	entriesRemoved = false
+)
 
 // recordThrottleEntries notes that entries were added to the throttled replicas configs of a topic, or removed from them.
 func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledReplicas, added bool) {
 	h.throttledTopics[topic] = true
 	for _, side := range []side{leaderSide, followerSide} {
 		for _, entry := range side.entriesIn(lists) {
-			if key := (throttleEntry{topic, side, entry}); added && h.ownership.owns(key) {
+			if key := (throttleEntry{topic, side, entry}); added && h.throttleOwnership.belongsToRebalance(key) {
 				h.addedEntries[key] = true
 			} else {
 				delete(h.addedEntries, key)
@@ -252,8 +265,8 @@ func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledRe
 	}
 }
 
-// remember keeps the parts of an applied decision that the next turn needs.
-func (h *history) remember(d *decision) {
+// remember keeps the parts of an applied decision that the next iteration needs.
+func (h *history) remember(d *decisionState) {
 	staleSince := make(map[observed.TopicPartition]time.Time, len(d.possiblyStalePartitions))
 	for _, key := range d.possiblyStalePartitions {
 		since, known := h.staleSince[key]
@@ -278,30 +291,31 @@ func (h *history) remember(d *decision) {
 	h.readsAllTopics = d.isIdle
 	h.wasCopying = d.progress.InFlight > 0
 	h.brokerPollAfter = d.brokerPollDelay()
-	h.rate = min(d.rate, MaxRate)
+	h.rate = min(d.throttleRate, MaxRate)
 	h.lag = d.observation.lag
 }
 
-func (h *history) rememberSteps(d *decision) {
+func (h *history) rememberSteps(d *decisionState) {
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.current == nil {
 			continue
 		}
+		// A canceled reassignment leaves the replicas in a different order, so that order is a sign of a reassignment, too.
 		showsNoReassignment := !s.isInFlight() && !s.current.Reassigning() &&
-			len(s.current.Replicas) == len(s.From) && (s.hasForeignLeader || !s.orderMayComeFromCancellation())
+			len(s.current.Replicas) == len(s.From) && (s.hasExternalLeaderChange || !s.orderMayComeFromCancellation())
 		h.steps[i] = stepHistory{
-			isObserved:         true,
-			wasNeverReassigned: showsNoReassignment && (s.previousTurn.wasNeverReassigned || !s.previousTurn.isObserved),
-			hasForeignLeader:   s.hasForeignLeader || s.previousTurn.hasForeignLeader,
-			isFinished:         s.countsAsFinished(), copiedBytes: s.copiedBytes,
+			isObserved:              true,
+			wasNeverReassigned:      showsNoReassignment && (s.previousIteration.wasNeverReassigned || !s.previousIteration.isObserved),
+			hasExternalLeaderChange: s.hasExternalLeaderChange || s.previousIteration.hasExternalLeaderChange,
+			isFinished:              s.countsAsFinished(), copiedBytes: s.copiedBytes,
 		}
 	}
 }
 
-// rememberAcceptedAssignments updates h.acceptedAssignments. It notes which assignments are still in flight and which the brokers have
-// shown, and forgets the assignments of finished and skipped steps.
-func (h *history) rememberAcceptedAssignments(d *decision) {
+// rememberAcceptedAssignments updates h.acceptedAssignments. It notes which assignments are still in flight and which the
+// brokers have shown, and forgets the assignments of finished and skipped steps.
+func (h *history) rememberAcceptedAssignments(d *decisionState) {
 	for key, sent := range h.acceptedAssignments {
 		s := d.findStep(key.Topic, key.Partition)
 		switch {
@@ -320,7 +334,7 @@ func (h *history) rememberAcceptedAssignments(d *decision) {
 }
 
 // rememberRecentCopies updates h.recentCopies. It keeps each copy until the disks have been read after the end of that copy.
-func (h *history) rememberRecentCopies(d *decision) {
+func (h *history) rememberRecentCopies(d *decisionState) {
 	// All copies in flight are recorded anew, because an earlier process may have started them, and because partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
@@ -341,7 +355,7 @@ func (h *history) rememberRecentCopies(d *decision) {
 	}
 }
 
-func (h *history) rememberCopiedBytes(d *decision) {
+func (h *history) rememberCopiedBytes(d *decisionState) {
 	if len(h.samples) == 0 || d.observation.polledAt.After(h.samples[len(h.samples)-1].at) {
 		h.samples = append(h.samples, progressSample{d.observation.polledAt, d.progress.Copied})
 		h.samples = slices.DeleteFunc(h.samples, func(s progressSample) bool { return d.observation.polledAt.Sub(s.at) > rateWindow })

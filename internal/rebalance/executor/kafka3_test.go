@@ -20,7 +20,7 @@ func onKafka3(t *testing.T, test func(w *world)) {
 	}
 }
 
-func TestReassignmentWaitsForAnEmptyBrokerThatKafka3DoesNotList(t *testing.T) {
+func TestReassignmentWaitsWhenItsEmptyTargetBrokerIsDownOnKafka3(t *testing.T) {
 	onKafka3(t, func(w *world) {
 		w.Create("orders", [][]int32{{0, 1}}, gb)
 		e := w.executor(w.propose(map[string]lists{"orders": {0: {0, 3}}}))
@@ -48,7 +48,7 @@ func TestReassignmentOnKafka3FinishesAfterItsTargetBrokerRestarts(t *testing.T) 
 }
 
 // Only a controller accepts a change for a broker that is down, and the client knows none here.
-func TestResumedRebalanceWarnsThatItCannotRemoveTheThrottleOfADownKafka3Broker(t *testing.T) {
+func TestResumedRebalanceWarnsOfALeftoverThrottleIfABrokerIsDownOnKafka3(t *testing.T) {
 	for name, release := range simulated.Kafka3 {
 		w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb), Release: release})
 		w.Create("orders", [][]int32{{0, 1, 2}}, 10*gb)

@@ -29,7 +29,7 @@ type lagProbe struct {
 // lagReading has the end offsets of the probes, and the state of the quorum, at one time.
 type lagReading struct {
 	at time.Time
-	// probes are kept from chosenAt for lagResampleInterval.
+	// probes were chosen at chosenAt. Later readings reuse them until they are lagResampleInterval old.
 	probes   []lagProbe
 	chosenAt time.Time
 	ends     offsets
@@ -47,8 +47,9 @@ const (
 
 // trendSince compares this reading with an earlier one. It returns the trend, and the probe that falls behind, if any. A
 // follower lags if it still lacks records that its leader had at the earlier reading. It is recovering if its lag has shrunk,
-// and otherwise falling behind. The ISR would show that only after replica.lag.time.max.ms.
-func (l *lagReading) trendSince(before *lagReading, now *observation) (lagTrend, lagProbe) {
+// and otherwise falling behind. The ISR would show that only after replica.lag.time.max.ms. cluster is the current state of
+// Kafka, from which the ISR is taken.
+func (l *lagReading) trendSince(before *lagReading, cluster *observation) (lagTrend, lagProbe) {
 	trend := keepingUp
 	for _, p := range l.probes {
 		leaderEnd, leaderKnown := l.ends[replica{p.partition, p.leader}]
@@ -60,7 +61,7 @@ func (l *lagReading) trendSince(before *lagReading, now *observation) (lagTrend,
 		previousFollowerEnd, known := before.ends[replica{p.partition, p.follower}]
 		switch {
 		// The follower has stopped fetching (AbstractFetcherThread.markPartitionFailed), so a lower rate would not help it.
-		case known && followerEnd == previousFollowerEnd && !now.isInSync(p.partition, p.follower):
+		case known && followerEnd == previousFollowerEnd && !cluster.isInSync(p.partition, p.follower):
 		case known && leaderEnd-followerEnd < previousLeaderEnd-previousFollowerEnd:
 			trend = recovering
 		default:
@@ -101,7 +102,7 @@ func chooseLagProbes(partitions []observed.Partition, dirs map[int32]observed.Va
 		}
 		tp := p.Key()
 		leaderDirs, _ := dirs[p.Leader].Get()
-		replica, dirIndex := observed.FindReplica(leaderDirs, tp, false)
+		replica, dirIndex := observed.FindReplica(leaderDirs, tp, currentLog)
 		if dirIndex < 0 {
 			continue
 		}

@@ -18,9 +18,10 @@ import (
 // A step is the planned change of one partition, from the assignment From to the assignment To. Demoting a broker takes
 // the leadership of its partitions away from it.
 
-// findDemotions sets d.demoted and d.newlyDemoted. For the brokers that this proposal itself demotes or promotes, the
-// proposal overrides the demotions in Kafka and in the settings.
-func (d *decision) findDemotions() {
+// findDemotions sets d.demoted and d.demotedSinceProposal. Kafka has no demotions of its own: the sluice CLI records them as
+// marks in the default broker config, and the operator passes them in Settings.Demoted. For the brokers that this proposal
+// itself demotes or promotes, the proposal overrides both.
+func (d *decisionState) findDemotions() {
 	op := d.proposal.Operation
 	for _, b := range d.observation.registration.Brokers {
 		isDemoted := d.observation.defaultBrokerConfig.Demotes(b.ID) || d.settings.Demoted[b.ID]
@@ -31,20 +32,22 @@ func (d *decision) findDemotions() {
 			d.demoted = append(d.demoted, b.ID)
 		}
 	}
-	d.newlyDemoted = brokerids.Without(d.demoted, d.proposal.Demoted())
+	d.demotedSinceProposal = brokerids.Without(d.demoted, d.proposal.Demoted())
 }
 
-func (d *decision) isNewlyDemoted(id int32) bool { return slices.Contains(d.newlyDemoted, id) }
+func (d *decisionState) isDemotedSinceProposal(id int32) bool {
+	return slices.Contains(d.demotedSinceProposal, id)
+}
 
 // withDemotedLast moves the demoted brokers to the end of an assignment, where Kafka elects them last.
-func (d *decision) withDemotedLast(replicas []int32) []int32 {
+func (d *decisionState) withDemotedLast(replicas []int32) []int32 {
 	others := brokerids.Without(replicas, d.demoted)
 	return append(others, brokerids.Without(replicas, others)...)
 }
 
 // adaptTargetOrder changes the order of a step's target assignment, so that the step does not undo a leader change or a demotion
 // that happened after the proposal was made. The brokers of the target assignment stay the same.
-func (d *decision) adaptTargetOrder(s *step, planned *proposal.Step) {
+func (d *decisionState) adaptTargetOrder(s *step, planned *proposal.Step) {
 	s.Step = planned
 	current := s.current.Replicas
 	target := planned.To
@@ -53,38 +56,40 @@ func (d *decision) adaptTargetOrder(s *step, planned *proposal.Step) {
 	case slices.Equal(current, planned.From):
 	case brokerids.Same(current, planned.To):
 		target = current
-	case s.showsForeignLeader():
-		s.hasForeignLeader = true
+	case s.detectExternalLeaderChange():
+		s.hasExternalLeaderChange = true
 		target = append([]int32{current[0]}, brokerids.Without(planned.To, current[:1])...)
 	}
-	if !slices.Equal(target, planned.To) || containsAny(target, d.newlyDemoted) {
+	if !slices.Equal(target, planned.To) || containsAny(target, d.demotedSinceProposal) {
 		adapted := *planned
 		adapted.To = d.withDemotedLast(target)
 		s.Step = &adapted
 	}
 }
 
-// showsForeignLeader reports whether somebody else has changed the preferred leader of the partition to a replica that the
+// detectExternalLeaderChange reports whether somebody else has changed the preferred leader of the partition to a replica that the
 // step keeps.
-func (s *step) showsForeignLeader() bool {
+func (s *step) detectExternalLeaderChange() bool {
 	current := s.current.Replicas
 	return len(current) == len(s.From) && current[0] != s.From[0] && slices.Contains(current, s.From[0]) &&
 		slices.Contains(s.From, current[0]) && slices.Contains(s.To, current[0]) &&
-		(s.previousTurn.hasForeignLeader || !s.orderMayComeFromCancellation())
+		(s.previousIteration.hasExternalLeaderChange || !s.orderMayComeFromCancellation())
 }
 
 // orderMayComeFromCancellation reports whether the current order of the replicas may be the result of a canceled
 // reassignment. A cancellation leaves the replicas in their target order, followed by the ones that would have been removed.
 // For example, canceling a move from [1,2,3] to [2,3,4] leaves [2,3,1].
 //
-// A change of leaders can produce the same order. The two can be told apart only if this process has watched the partition
-// and has seen no sign of a reassignment. The result is then false.
+// A change of leaders can produce the same order, so the result is normally true for both. It is false if this process has
+// watched the partition and has never seen a sign of a reassignment, because then nothing can have been canceled.
 func (s *step) orderMayComeFromCancellation() bool {
 	current := s.current.Replicas
-	if s.previousTurn.wasNeverReassigned || len(current) == 0 || slices.Equal(current, s.From) {
+	if s.previousIteration.wasNeverReassigned || len(current) == 0 || slices.Equal(current, s.From) {
 		return false
 	}
-	return s.hasCancelledOrder() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
+	// There are two signs: the last replica is one that the step removes, or the first replica is the one that comes first in
+	// the target assignment.
+	return s.replicaOrderSuggestsCancellation() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
 }
 
 // skipIfReassigned skips the leader change of a partition that somebody else has reassigned, or is reassigning. It reports
@@ -104,9 +109,9 @@ func skipIfReassigned(s *step) bool {
 //
 //   - A broker has a log of the partition without being in the assignment, or the other way around.
 //   - A running broker of the assignment is not in the ISR. A broker with stale metadata shows the old and the new replicas
-//     together, with the new replica outside the ISR. This sign is ignored if the controller can refuse a change of the
-//     replication factor, because it would refuse the overlong assignment.
-func (d *decision) mayHaveJustBeenReassigned(s *step) bool {
+//     together, with the new replica outside the ISR. This sign is ignored if the controller can refuse a reassignment that
+//     changes the replication factor (KIP-860), because the stale assignment has too many replicas and would be refused.
+func (d *decisionState) mayHaveJustBeenReassigned(s *step) bool {
 	for id, b := range d.brokers {
 		isAssigned := slices.Contains(s.existingReplicas, id)
 		if b.dirsErr == nil && isAssigned == d.lacksLog(s, id) {
@@ -119,10 +124,10 @@ func (d *decision) mayHaveJustBeenReassigned(s *step) bool {
 	return false
 }
 
-// dropChangedPartitions reads the partitions again just before a change of leaders is sent, and drops from the decision those
-// that have changed. A slow broker can make the earlier observation many seconds old, and Kafka has no conditional write: the
-// new order would overwrite a reassignment that has begun meanwhile.
-func (e *Executor) dropChangedPartitions(ctx context.Context, d *decision) error {
+// discardOutdatedLeaderChanges reads the partitions again just before a change of leaders is sent, and drops from the decision
+// those that have changed. A slow broker can make the earlier observation many seconds old, and Kafka has no conditional write:
+// the new order would overwrite a reassignment that has begun meanwhile.
+func (e *Executor) discardOutdatedLeaderChanges(ctx context.Context, d *decisionState) error {
 	if !e.history.onlyChangesLeaders || len(d.reassignments) == 0 {
 		return nil
 	}

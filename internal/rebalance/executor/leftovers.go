@@ -11,7 +11,7 @@ import (
 )
 
 // Leftovers are replication throttles that seem to be left from an aborted rebalance, by Sluice or by another tool. Sluice
-// removes them only on request, because only the user knows that nobody wants them.
+// removes them only on request, because only the user knows whether they are still needed.
 type Leftovers struct {
 	// Replicas are the entries in the throttled replicas configs, by topic.
 	Replicas map[string]observed.ThrottledReplicas
@@ -31,6 +31,7 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
 	throttledBrokers := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
+		// Only the entries that a reassignment has set count. Wildcards and other permanent throttles do not.
 		leftover := lists.OfCopies().OfPartitions(func(id int32) bool {
 			return !reassigning[observed.TopicPartition{Topic: topic, Partition: id}]
 		})

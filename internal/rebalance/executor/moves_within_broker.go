@@ -14,14 +14,14 @@ import (
 // in the target directory, and switches over when that log has caught up. A step is the planned change of one partition, and
 // can include such moves on several brokers.
 
-// planDirMoves starts moves between the log directories of brokers, the largest first. It cancels the moves that would
-// fill a disk, and all moves during a stop.
-func (d *decision) planDirMoves() {
+// planDirMoves starts moves between the log directories of brokers, the largest first. It cancels the moves that would fill a
+// disk. While the rebalance is being stopped, it cancels all moves.
+func (d *decisionState) planDirMoves() {
 	for _, move := range d.collectDirMoves() {
 		switch {
 		case move.copiedBytes >= 0:
 			move.step.mayBeMovingDirs = true
-			if d.settings.Stop || move.to.wouldBeTooFull(d.rate) {
+			if d.settings.Stop || move.to.wouldBeTooFull(d.throttleRate) {
 				d.cancelDirMove(move)
 			}
 		case !d.settings.Stop && !d.isBackingOff(move.step.key()) && d.canStartDirMove(&move.broker.betweenDirs, move.remainingBytes):
@@ -29,13 +29,13 @@ func (d *decision) planDirMoves() {
 				move.step.setReason(reason, "%s", why)
 				continue
 			}
-			if !d.observation.rates[move.broker.ID].Known() {
-				continue // without the broker's current rates, the move cannot be throttled
+			if !d.observation.throttleRates[move.broker.ID].Known() {
+				continue // without the broker's current throttle configs, the move cannot be throttled
 			}
 			move.broker.betweenDirs.addCopy(move.remainingBytes)
 			move.to.incomingBytes += move.remainingBytes
 			move.step.mayBeMovingDirs = true
-			move.startsOrIsCancelled = true
+			move.hasNewRequest = true
 			d.assignDir(move.step.key(), move.broker.ID, move.to.Path)
 		}
 	}
@@ -44,15 +44,15 @@ func (d *decision) planDirMoves() {
 // cancelDirMove cancels a move by assigning the replica to its current log directory. Kafka refuses that for a cordoned
 // directory (ReplicaManager.alterReplicaLogDirs), such as one that is being emptied. If a move cannot be canceled and would
 // fill its target disk, it is throttled to a standstill instead.
-func (d *decision) cancelDirMove(move *dirMove) {
+func (d *decisionState) cancelDirMove(move *dirMove) {
 	if !move.from.Cordoned && !d.isBackingOff(move.step.key()) {
-		move.startsOrIsCancelled = true
+		move.hasNewRequest = true
 		d.recordCancelledCopy(move.broker, move.to, move.copiedBytes, move.remainingBytes)
 		d.assignDir(move.step.key(), move.broker.ID, move.from.Path)
 		return
 	}
 	switch {
-	case move.to.wouldBeTooFull(d.rate):
+	case move.to.wouldBeTooFull(d.throttleRate):
 		move.broker.betweenDirs.paused = true
 		move.step.setReason(DiskFull, "its move to %s of broker %d is paused, because the disk would become too full, and cannot be cancelled; make room there, or uncordon %s", move.to.Path, move.broker.ID, move.from.Path)
 	case move.from.Cordoned:
@@ -70,13 +70,13 @@ type dirMove struct {
 	copiedBytes, remainingBytes int64
 	// lag is the number of records by which the copy is behind the replica.
 	lag int64
-	// startsOrIsCancelled reports that the current call of Turn starts or cancels the move.
-	startsOrIsCancelled bool
+	// hasNewRequest reports that the current iteration of the executor starts or cancels the move.
+	hasNewRequest bool
 }
 
 // needsDirMoves reports whether a step is unfinished because a replica that stays on its broker is not known to be in its
 // target log directory. If so, it also sets the phase of the step.
-func (d *decision) needsDirMoves(s *step) bool {
+func (d *decisionState) needsDirMoves(s *step) bool {
 	canMove := true
 	for _, id := range slices.Sorted(maps.Keys(s.LogDirs)) {
 		// Only replicas that stay on their broker are moved. A new replica stays in the directory in which Kafka created it,
@@ -87,7 +87,7 @@ func (d *decision) needsDirMoves(s *step) bool {
 	}
 	if canMove && len(s.dirMoves) > 0 {
 		s.phase = movingDirs
-		canMove = !d.waitsAfterRefusal(s, s.key())
+		canMove = !d.blockStepIfKafkaRefused(s, s.key())
 	}
 	if !canMove {
 		// Some move of the step cannot start now. Drop the moves that have not started, but keep following those in flight.
@@ -101,9 +101,9 @@ func (d *decision) needsDirMoves(s *step) bool {
 
 // findDirMove adds a move to s.dirMoves if the replica on a broker is not in its target log directory. It returns false if
 // the move is not possible now, and then marks the step as waiting or skipped.
-func (d *decision) findDirMove(s *step, b *broker) bool {
+func (d *decisionState) findDirMove(s *step, b *broker) bool {
 	path := s.LogDirs[b.ID]
-	replica, currentIndex := b.findLog(s.key(), false)
+	replica, currentIndex := b.findLog(s.key(), currentLog)
 	if currentIndex < 0 {
 		s.mayBeMovingDirs = !b.Fenced
 		s.markWaiting(DiskUnknown, "broker %d does not show in which log directory its replica is", b.ID)
@@ -113,7 +113,7 @@ func (d *decision) findDirMove(s *step, b *broker) bool {
 		return true
 	}
 	targetIndex := slices.IndexFunc(b.dirs, func(d dir) bool { return d.Path == path && !d.Offline })
-	future, futureIndex := b.findLog(s.key(), true)
+	future, futureIndex := b.findLog(s.key(), futureLog)
 	// A cordon on the target directory only prevents new moves. A move that is already in flight continues.
 	if targetIndex < 0 || b.dirs[targetIndex].Cordoned && futureIndex != targetIndex {
 		s.markSkipped("log directory %s of broker %d is offline or cordoned", path, b.ID)
@@ -135,7 +135,7 @@ func (d *decision) findDirMove(s *step, b *broker) bool {
 
 // brokerPollDelay returns how long after their last reading the log directories should be read again. That is sooner while
 // replicas move within a broker, because nothing else shows the progress of such a move.
-func (d *decision) brokerPollDelay() time.Duration {
+func (d *decisionState) brokerPollDelay() time.Duration {
 	if d.needsBrokerPoll {
 		return 0
 	}
@@ -143,7 +143,7 @@ func (d *decision) brokerPollDelay() time.Duration {
 	for i := range d.steps {
 		for _, move := range d.steps[i].dirMoves {
 			switch {
-			case move.startsOrIsCancelled:
+			case move.hasNewRequest:
 				return 0
 			case move.copiedBytes >= 0:
 				interval = min(interval, d.copyTime(move.remainingBytes))
@@ -156,7 +156,7 @@ func (d *decision) brokerPollDelay() time.Duration {
 // collectDirMoves returns the moves of all steps, the least advanced and largest first, and adds them to the traffic of their
 // brokers. It also adds their produce rates, because new records count against the throttle of such a move
 // (ReplicaAlterLogDirsThread).
-func (d *decision) collectDirMoves() (moves []*dirMove) {
+func (d *decisionState) collectDirMoves() (moves []*dirMove) {
 	for i := range d.steps {
 		if d.steps[i].phase != movingDirs {
 			continue
@@ -180,7 +180,7 @@ func (d *decision) collectDirMoves() (moves []*dirMove) {
 }
 
 // assignDir adds a request to the decision that tells a broker which log directory a replica goes to.
-func (d *decision) assignDir(tp observed.TopicPartition, broker int32, path string) {
+func (d *decisionState) assignDir(tp observed.TopicPartition, broker int32, path string) {
 	if d.targetLogDirs[broker] == nil {
 		d.targetLogDirs[broker] = map[observed.TopicPartition]string{}
 	}
@@ -189,7 +189,7 @@ func (d *decision) assignDir(tp observed.TopicPartition, broker int32, path stri
 
 // resendLogDirs repeats the choice of a log directory for each new replica whose log the broker has not created yet. A broker
 // forgets that choice if it restarts before the log exists.
-func (d *decision) resendLogDirs() {
+func (d *decisionState) resendLogDirs() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		for _, c := range s.copies {
@@ -198,7 +198,7 @@ func (d *decision) resendLogDirs() {
 				d.history.reassignmentBeganAfter(s.key(), d.observation.polledAt) {
 				continue
 			}
-			if _, dirIndex := c.broker.findLog(s.key(), false); dirIndex < 0 {
+			if _, dirIndex := c.broker.findLog(s.key(), currentLog); dirIndex < 0 {
 				d.assignDir(s.key(), c.broker.ID, path)
 			}
 		}

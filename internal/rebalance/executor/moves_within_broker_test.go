@@ -122,7 +122,7 @@ func TestEmptyingACordonedLogDirPausesBeforeTheTargetDiskFillsUp(t *testing.T) {
 	}
 }
 
-func TestSmallMovesWithinABrokerBeginTogether(t *testing.T) {
+func TestSmallReplicasAreMovedBetweenLogDirectoriesConcurrently(t *testing.T) {
 	t.Parallel()
 	w := oneBroker(t)
 	e := w.executor(w.fromAToB("t", 500, 1000))

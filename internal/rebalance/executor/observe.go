@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// brokerPollInterval is how often each broker is asked for its log directories, rates and offsets.
+// brokerPollInterval is how often each broker is asked for its log directories, throttle rates and offsets.
 const brokerPollInterval = 10 * time.Second
 
 // observation is the state of the cluster at one time.
@@ -20,10 +20,11 @@ type observation struct {
 	registration observed.Registration
 	// partitions are sorted by topic and ID.
 	partitions []observed.Partition
-	// throttledReplicas has the throttled replicas configs of the topics that may have entries in them. hasAllTopics reports
-	// that the configs of all topics of the proposal were read.
-	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
-	hasAllTopics      bool
+	// throttledReplicas has, by topic, the configs that list the throttled replicas. Normally only topics that may have such
+	// replicas are read. isFirstOrFinalCheck is set at the start and just before the end of the rebalance, when all topics of
+	// the proposal are read.
+	throttledReplicas   map[string]observed.Value[observed.ThrottledReplicas]
+	isFirstOrFinalCheck bool
 	// lag shows whether normal replication keeps up; nil if it was not read.
 	lag *lagReading
 	// foreignThrottledReplicas are the replicas that somebody else has throttled.
@@ -42,17 +43,17 @@ type brokerObservations struct {
 	// brokerIDs are the brokers to ask, sorted.
 	brokerIDs []int32
 	// polledAt is when the brokers were last asked. Their answers are reused in between, so it can be before observation.at.
-	polledAt time.Time
-	dirs     map[int32]observed.Value[[]observed.LogDir]
-	rates    map[int32]observed.Value[observed.ThrottleRates]
-	logs     logOffsets
+	polledAt      time.Time
+	dirs          map[int32]observed.Value[[]observed.LogDir]
+	throttleRates map[int32]observed.Value[observed.ThrottleRates]
+	logs          logOffsets
 }
 
-// observe reads the state of the cluster for one call of Executor.Turn. The number of requests does not depend on the number
+// observe reads the state of the cluster for one iteration of the executor. The number of requests does not depend on the number
 // of partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
 	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers,
-		hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
+		isFirstOrFinalCheck: e.history.readsAllTopics, lag: e.history.lag}
 	view, err := metadata.Read(ctx, e.kafka)
 	if err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	if err := e.readConfigs(ctx, v, s); err != nil {
 		return nil, err
 	}
-	v.foreignThrottledReplicas = v.findThrottledByOthers(e.history.ownership)
+	v.foreignThrottledReplicas = v.findThrottledByOthers(e.history.throttleOwnership)
 	if s.Stop || v.needsBrokerPoll(e.history.brokerPollAfter) {
 		fresh := e.readBrokers(ctx, v)
 		fresh.logs = e.readOffsets(ctx, v, &fresh)
@@ -107,14 +108,14 @@ func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) 
 	return err
 }
 
-// needsBrokerPoll reports whether to ask each broker again for its log directories, rates and offsets. That is due:
+// needsBrokerPoll reports whether to ask each broker again for its log directories, throttle rates and offsets. That is due:
 //
 //   - after the given interval;
 //   - when a broker has come back, because its rates must be read before the executor changes them;
-//   - at the start and just before the end of the rebalance, which is when hasAllTopics is set. The rebalance must not end
+//   - at the start and just before the end of the rebalance. The rebalance must not end
 //     while a broker still shows its throttle rate, because the next plan would mistake that rate for the user's.
 func (v *observation) needsBrokerPoll(interval time.Duration) bool {
-	return v.dirs == nil || v.hasAllTopics || v.at.Sub(v.polledAt) >= interval ||
+	return v.dirs == nil || v.isFirstOrFinalCheck || v.at.Sub(v.polledAt) >= interval ||
 		slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
 			return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errBrokerDown)
 		})
@@ -125,7 +126,7 @@ func (v *observation) needsBrokerPoll(interval time.Duration) bool {
 func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObservations {
 	out := brokerObservations{
 		brokerIDs: v.brokerIDs, polledAt: v.at,
-		dirs: map[int32]observed.Value[[]observed.LogDir]{}, rates: map[int32]observed.Value[observed.ThrottleRates]{},
+		dirs: map[int32]observed.Value[[]observed.LogDir]{}, throttleRates: map[int32]observed.Value[observed.ThrottleRates]{},
 	}
 	brokers := slices.DeleteFunc(slices.Clone(v.registration.Brokers), func(b observed.Broker) bool { return !slices.Contains(v.brokerIDs, b.ID) })
 	type answer struct {
@@ -135,16 +136,16 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 	answers := observed.AskEach(brokers, func(b observed.Broker) answer {
 		if b.Fenced {
 			// Only the broker itself can report its rates. While it is down, keep the rates that were last read or set.
-			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errBrokerDown)}
+			return answer{v.throttleRates[b.ID], observed.Unknown[[]observed.LogDir](errBrokerDown)}
 		}
 		var rates observed.Value[observed.ThrottleRates]
 		if !e.history.onlyChangesLeaders {
 			rates = observed.From(e.kafka.ThrottleRates(ctx, b.ID))
 		}
-		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))}
+		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))} // the log directories with their replicas
 	})
 	for b, a := range answers {
-		out.rates[b.ID] = a.rates
+		out.throttleRates[b.ID] = a.rates
 		out.dirs[b.ID] = a.dirs
 	}
 	return out

@@ -27,9 +27,9 @@ type logOffsets struct {
 
 // readOffsets reads the offsets of the replicas that replicasToWatch selects. fresh has the log directories that were just
 // read, while v still has the previous reading.
-//
-// A replica counts as caught up if it has reached the partition's end offset of an earlier reading. So the end offsets of a
-// partition without a recent reading are read twice.
+// A replica counts as caught up if it has reached the end offset that its partition had a little earlier. That earlier offset
+// normally comes from the previous poll of the brokers. If that poll is too old or did not cover the partition, the end offsets
+// are read twice in a row, and the first result serves as the earlier offset.
 func (e *Executor) readOffsets(ctx context.Context, v *observation, fresh *brokerObservations) logOffsets {
 	out := logOffsets{previousEnds: map[observed.TopicPartition]int64{}}
 	if v.at.Sub(v.polledAt) <= maxMetadataLag {
@@ -82,7 +82,7 @@ func (e *Executor) replicasToWatch(v *observation, fresh *brokerObservations) ma
 		}
 		for id := range s.LogDirs {
 			dirs, _ := fresh.dirs[id].Get()
-			if _, dirIndex := observed.FindReplica(dirs, tp, true); dirIndex >= 0 {
+			if _, dirIndex := observed.FindReplica(dirs, tp, futureLog); dirIndex >= 0 {
 				watch(tp, id)
 			}
 		}

@@ -33,21 +33,22 @@ type throttleEntry struct {
 	entry string
 }
 
-// ownership decides which throttle entries this rebalance has added, and so has to remove. Normally these are the new entries
-// of the partitions for which the proposal has a step (a planned change). All other entries are left alone.
-type ownership struct {
+// throttleOwnership decides which throttle entries this rebalance has added, and so has to remove. Normally these are the new
+// entries of the partitions for which the proposal has a step (a planned change). All other entries are left alone.
+type throttleOwnership struct {
 	// preexisting are the entries that the proposal lists as being there before the rebalance.
 	preexisting map[throttleEntry]bool
 	steps       map[observed.TopicPartition]*proposal.Step
-	// ownsEntriesWithoutStep is set for a change of replication factors. Its proposal can be replaced during the execution,
-	// and the new proposal has to remove the entries of steps that only the old proposal had. For that purpose, the new
-	// proposal lists the topics and brokers of these steps in its Throttles.
-	ownsEntriesWithoutStep bool
+	// includesEarlierProposals is set for a change of replication factors. Its proposal can be replaced during the execution,
+	// and the new proposal has to remove the entries of steps that only the old proposal had. So that the executor still reads
+	// and cleans up their topics and brokers, the new proposal's Throttles has an item for each of them, which is empty if
+	// there was no throttle before the rebalance.
+	includesEarlierProposals bool
 }
 
-func newOwnership(p *proposal.Proposal) ownership {
-	o := ownership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)),
-		ownsEntriesWithoutStep: p.Operation.Mode == placement.ChangeReplicas}
+func newThrottleOwnership(p *proposal.Proposal) throttleOwnership {
+	o := throttleOwnership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)),
+		includesEarlierProposals: p.Operation.Mode == placement.ChangeReplicas}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaderSide, followerSide} {
 			for _, entry := range side.entriesIn(lists) {
@@ -61,11 +62,11 @@ func newOwnership(p *proposal.Proposal) ownership {
 	return o
 }
 
-// owns reports whether an entry counts as added by this rebalance, which then has to remove it.
-func (o ownership) owns(key throttleEntry) bool {
+// belongsToRebalance reports whether an entry counts as added by this rebalance, which then has to remove it.
+func (o throttleOwnership) belongsToRebalance(key throttleEntry) bool {
 	partition, _, ok := observed.ParseThrottledReplica(key.entry)
 	return ok && !o.preexisting[key] &&
-		(o.ownsEntriesWithoutStep || o.steps[observed.TopicPartition{Topic: key.topic, Partition: partition}] != nil)
+		(o.includesEarlierProposals || o.steps[observed.TopicPartition{Topic: key.topic, Partition: partition}] != nil)
 }
 
 // foreignThrottledReplica is a replica that somebody else has throttled. A broker has one rate for each direction, so the
@@ -77,13 +78,13 @@ type foreignThrottledReplica struct {
 
 // findThrottledByOthers returns the replicas to which a throttle entry of somebody else applies. An entry in the leaders'
 // config applies only while its replica leads, and an entry in the followers' config only while it follows.
-func (v *observation) findThrottledByOthers(o ownership) (out []foreignThrottledReplica) {
+func (v *observation) findThrottledByOthers(o throttleOwnership) (out []foreignThrottledReplica) {
 	for topic, answer := range v.throttledReplicas {
 		lists, _ := answer.Get()
 		foreign := map[throttleEntry]bool{}
 		for _, side := range []side{leaderSide, followerSide} {
 			for _, entry := range side.entriesIn(lists) {
-				if key := (throttleEntry{topic, side, entry}); !o.owns(key) {
+				if key := (throttleEntry{topic, side, entry}); !o.belongsToRebalance(key) {
 					foreign[key] = true
 				}
 			}
@@ -102,14 +103,14 @@ func (v *observation) findThrottledByOthers(o ownership) (out []foreignThrottled
 	return out
 }
 
-// addThrottledByOthers records, for each broker, what the replicas that somebody else has throttled need from its throttle
-// rate (ReplicaManager.shouldLeaderThrottle):
+// addThrottledByOthers accounts for the replicas that somebody else has throttled. They share their broker's throttle rate with
+// this rebalance, which matters in two ways (ReplicaManager.shouldLeaderThrottle):
 //
 //   - Kafka never slows down a replica in the ISR, but counts its traffic against the rate. That traffic is added to the
 //     broker's produceRate, by which the throttle rate is raised.
-//   - Kafka does slow down a replica outside the ISR. So hasForeignCatchUp is set, which keeps the broker's rate from being
-//     lowered.
-func (d *decision) addThrottledByOthers() {
+//   - Kafka does slow down a replica outside the ISR. So hasLaggingFollowerThrottledByOthers is set, which keeps the broker's
+//     rate from being lowered.
+func (d *decisionState) addThrottledByOthers() {
 	for _, other := range d.observation.foreignThrottledReplicas {
 		p := other.partition
 		b := d.brokers[other.broker]
@@ -125,12 +126,12 @@ func (d *decision) addThrottledByOthers() {
 		isAlreadyCounted := s != nil && s.phase == copying
 		switch {
 		case b.ID == p.Leader:
-			b.outbound.hasForeignCatchUp = b.outbound.hasForeignCatchUp || slices.ContainsFunc(p.Replicas, isCatchingUp)
+			b.outbound.hasLaggingFollowerThrottledByOthers = b.outbound.hasLaggingFollowerThrottledByOthers || slices.ContainsFunc(p.Replicas, isCatchingUp)
 			if !isAlreadyCounted {
 				b.outbound.produceRate += rate * float64(len(p.InSync)-1)
 			}
 		case isCatchingUp(b.ID):
-			b.inbound.hasForeignCatchUp = true
+			b.inbound.hasLaggingFollowerThrottledByOthers = true
 		case slices.Contains(p.InSync, b.ID):
 			b.inbound.produceRate += rate
 		}

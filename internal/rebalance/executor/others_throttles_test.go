@@ -17,7 +17,7 @@ func wildcard(t *testing.T, written int64) *world {
 	return w
 }
 
-func TestTrafficThrottledBySomebodyElseDoesNotSlowTheCopies(t *testing.T) {
+func TestRebalanceIsNotSlowedWhenAnotherBusyTopicIsThrottled(t *testing.T) {
 	t.Parallel()
 	w := wildcard(t, 30*mb)
 	standing := w.Throttled()
@@ -25,7 +25,7 @@ func TestTrafficThrottledBySomebodyElseDoesNotSlowTheCopies(t *testing.T) {
 	w.wantThrottled(standing...)
 }
 
-func TestRebalanceRateDoesNotSlowAFollowerThrottledBySomebodyElse(t *testing.T) {
+func TestExecutorDoesNotTightenAnExistingThrottleWhileAFollowerCatchesUp(t *testing.T) {
 	t.Parallel()
 	for name, rate := range map[string]int64{"at their rate": 500 * mb, "without a rate": 0} {
 		t.Run(name, func(t *testing.T) {

@@ -54,7 +54,7 @@ func (h *history) updateProduceMeters(v *observation) {
 	meters := make(map[replica]produceMeter, len(v.logs.ends))
 	for r, end := range v.logs.ends {
 		dirs, _ := v.dirs[r.broker].Get()
-		if log, dirIndex := observed.FindReplica(dirs, r.partition, false); dirIndex >= 0 {
+		if log, dirIndex := observed.FindReplica(dirs, r.partition, currentLog); dirIndex >= 0 {
 			meters[r] = h.produceMeters[r].withReading(produceMeter{at: v.polledAt,
 				start: v.logs.starts[r], end: end, bytes: log.Bytes})
 		}
@@ -63,15 +63,15 @@ func (h *history) updateProduceMeters(v *observation) {
 }
 
 // produceRate returns the bytes per second that producers write to a partition, measured on its replica on the given broker.
-func (d *decision) produceRate(p *observed.Partition, broker int32) float64 {
+func (d *decisionState) produceRate(p *observed.Partition, broker int32) float64 {
 	return d.history.produceMeters[replica{p.Key(), broker}].rate
 }
 
-// addProduceRates adds the produce rate of each partition that is being copied to its leader and to the brokers of its new
-// replicas. A new replica never joins the ISR if the throttle leaves no room for the new records. The leader needs that room
-// once for each follower: what it sends to followers in the ISR is not throttled, but still counts against its rate
-// (KafkaApis.sizeOfThrottledPartitions).
-func (d *decision) addProduceRates() {
+// addProduceRates goes through the partitions that are being copied. It adds each partition's produce rate to the traffic of
+// the leader, and of the brokers that get the new replicas. A new replica never joins the ISR if the throttle leaves no room
+// for the new records. The leader needs that room once for each follower: what it sends to followers in the ISR is not
+// throttled, but still counts against its rate (KafkaApis.sizeOfThrottledPartitions).
+func (d *decisionState) addProduceRates() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase != copying {
@@ -87,10 +87,10 @@ func (d *decision) addProduceRates() {
 	}
 }
 
-// withProduceRate returns a throttle rate plus the produce rate. The produce rate is rounded up, so that the broker config
+// plusProduceRate returns a throttle rate plus the produce rate. The produce rate is rounded up, so that the broker config
 // seldom has to be rewritten. The unit of rounding is a tenth of the throttle rate, but at least minRate. With a throttle of
 // 50 MB/s, for example, a produce rate of 7 MB/s counts as 10 MB/s. A tiny produce rate is ignored.
-func (f *copyTraffic) withProduceRate(rate int64) int64 {
+func (f *copyTraffic) plusProduceRate(rate int64) int64 {
 	unit := max(rate/10, minRate)
 	if f.produceRate < float64(unit)/10 {
 		return rate

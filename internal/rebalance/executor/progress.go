@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// This file builds the Progress that Executor.Turn returns, and chooses the pause before the next turn, which is the next
+// This file builds the Progress that Executor.Turn returns, and chooses the pause before the next iteration, which is the next
 // call of Turn. A step is the planned change of one partition.
 
 const (
-	// minTurnInterval and maxTurnInterval bound the pause between two turns.
-	minTurnInterval = time.Second
-	maxTurnInterval = 10 * time.Second
-	// partitionsReadPerSecond slows the turns down in a large cluster, because each turn reads all partitions. With 50,000
-	// partitions, for example, the pause between turns is at least five seconds.
+	// minIterationInterval and maxIterationInterval bound the pause between two iterations.
+	minIterationInterval = time.Second
+	maxIterationInterval = 10 * time.Second
+	// partitionsReadPerSecond slows the iterations down in a large cluster, because each iteration reads all partitions. With
+	// 50,000 partitions, for example, the pause between iterations is at least five seconds.
 	partitionsReadPerSecond = 10_000
 	// maxListedItems limits the length of lists in reports and messages, such as waits, skipped steps, topics and brokers.
 	maxListedItems = 10
@@ -23,10 +23,10 @@ const (
 	outOfDatePercent = 10
 )
 
-// reportProgress fills in d.progress, and decides when the next turn is due and whether the execution has ended.
-// Reassignments that this turn is about to start already count as in flight.
-func (d *decision) reportProgress() {
-	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate,
+// reportProgress fills in d.progress, and decides when the next iteration is due and whether the execution has ended.
+// Reassignments that this iteration is about to start already count as in flight.
+func (d *decisionState) reportProgress() {
+	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.throttleRate,
 		Stalled: d.stalledCopies, OthersMoving: d.countForeignReassignments()}
 	p := &d.progress
 	d.stepsEnded = true
@@ -44,14 +44,14 @@ func (d *decision) reportProgress() {
 	p.TopicWaits = d.topicWaits()
 	p.Rate = d.history.copyRate(d.observation.polledAt, p.Copied)
 	p.Left = d.timeLeft()
-	d.isIdle = d.stepsEnded && len(d.throttleWaits) == 0 && d.isEmpty()
-	p.Again = d.pauseBeforeNextTurn()
+	d.isIdle = d.stepsEnded && len(d.throttleWaits) == 0 && d.hasNoWrites()
+	p.Again = d.pauseBeforeNextIteration()
 	d.setFinalStateIfOver()
 }
 
 // countStep adds a step to the count of finished, skipped, failed or in-flight steps. It reports whether the execution still
 // has to wait for the step.
-func (d *decision) countStep(s *step) bool {
+func (d *decisionState) countStep(s *step) bool {
 	p := &d.progress
 	if s.countsAsFinished() {
 		p.Finished++
@@ -83,12 +83,13 @@ func (d *decision) countStep(s *step) bool {
 // partitions, but its data is still there. A canceled copy, in contrast, really starts from zero.
 func (s *step) keepsProgress() bool {
 	onlyReorders := s.phase == ready && len(s.addingReplicas) == 0
+	// The reason NotShown means that the metadata lacks the partition or may be stale.
 	return s.phase == copying || s.phase == electing || onlyReorders || s.reason == NotShown || s.reason == DiskUnknown
 }
 
 // countsAsFinished reports whether a step is finished, or was finished before and only looks unfinished for the moment.
 func (s *step) countsAsFinished() bool {
-	return s.phase == finished || s.previousTurn.isFinished && s.keepsProgress()
+	return s.phase == finished || s.previousIteration.isFinished && s.keepsProgress()
 }
 
 // countSkipped counts a step that no longer applies, and reports the first ones with their reasons.
@@ -99,13 +100,13 @@ func (p *Progress) countSkipped(s *step) {
 	}
 }
 
-// isInFlight reports whether a replica of the step is being copied, or starts to be copied in this turn.
+// isInFlight reports whether a replica of the step is being copied, or starts to be copied in this iteration.
 func (s *step) isInFlight() bool {
 	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeMovingDirs
 }
 
 // addBytes adds to d.progress the bytes that a step has to copy in total, and the bytes that it has copied so far.
-func (d *decision) addBytes(s *step) {
+func (d *decisionState) addBytes(s *step) {
 	if s.phase == skipped {
 		return
 	}
@@ -126,14 +127,14 @@ func (d *decision) addBytes(s *step) {
 		s.copiedBytes += min(c.copiedBytes, s.Bytes)
 	}
 	if s.keepsProgress() {
-		s.copiedBytes = max(s.copiedBytes, s.previousTurn.copiedBytes)
+		s.copiedBytes = max(s.copiedBytes, s.previousIteration.copiedBytes)
 	}
 	d.progress.Copied += s.copiedBytes
 }
 
 // addDirMoveBytes adds to s.copiedBytes what has been copied between the log directories of brokers. It returns the number of
 // replicas that the step moves in this way.
-func (d *decision) addDirMoveBytes(s *step) (moveCount int64) {
+func (d *decisionState) addDirMoveBytes(s *step) (moveCount int64) {
 	for id := range s.LogDirs {
 		if slices.Contains(s.From, id) && slices.Contains(s.To, id) {
 			moveCount++
@@ -150,33 +151,35 @@ func (d *decision) addDirMoveBytes(s *step) (moveCount int64) {
 
 // timeLeft estimates how long the remaining copies take. It returns the longer of two estimates: the time that the busiest
 // broker needs at the throttle rate, and the time that all remaining bytes need at the measured rate.
-func (d *decision) timeLeft() time.Duration {
+func (d *decisionState) timeLeft() time.Duration {
 	var busiestBrokerBytes int64
 	for _, b := range d.brokers {
 		busiestBrokerBytes = max(busiestBrokerBytes, b.inbound.unfinishedBytes,
 			b.outbound.unfinishedBytes, b.betweenDirs.unfinishedBytes)
 	}
-	seconds := float64(busiestBrokerBytes) / float64(d.rate)
+	seconds := float64(busiestBrokerBytes) / float64(d.throttleRate)
 	if p := &d.progress; p.Rate > 0 {
 		seconds = max(seconds, float64(p.Bytes-p.Copied)/float64(p.Rate))
 	}
 	return time.Duration(seconds) * time.Second
 }
 
-// pauseBeforeNextTurn returns the pause before the next turn. The pause is as short as allowed if this turn writes something
-// or has nothing left to do. Otherwise it lasts until a copy may have ended, a step may be able to start, or the brokers have
-// to be polled again.
-func (d *decision) pauseBeforeNextTurn() time.Duration {
+// pauseBeforeNextIteration returns the pause before the next iteration. The pause is as short as allowed if this iteration
+// writes something or has nothing left to do. Otherwise it lasts until a copy may have ended, a step may be able to start, or
+// the brokers have to be polled again.
+func (d *decisionState) pauseBeforeNextIteration() time.Duration {
 	if d.isIdle {
-		return minTurnInterval
+		return minIterationInterval
 	}
-	shortestPause := d.turnInterval()
-	if !d.isEmpty() {
+	shortestPause := d.iterationInterval()
+	if !d.hasNoWrites() {
 		return shortestPause
 	}
-	pause := min(maxTurnInterval, d.brokerPollDelay()-d.observation.at.Sub(d.observation.polledAt))
+	pause := min(maxIterationInterval, d.brokerPollDelay()-d.observation.at.Sub(d.observation.polledAt))
 	for i := range d.steps {
 		s := &d.steps[i]
+		// Such a step may only be waiting for the pause between two leader changes of __consumer_offsets or a similar topic, in
+		// which the group or transaction coordinators reload their state.
 		if s.phase == ready || s.phase == electing {
 			pause = min(pause, coordinatorReloadInterval)
 		}
@@ -193,14 +196,14 @@ func (d *decision) pauseBeforeNextTurn() time.Duration {
 }
 
 // copyTime is how long it takes at best to copy so many bytes.
-func (d *decision) copyTime(bytes int64) time.Duration {
-	return time.Duration(float64(bytes) / float64(d.rate) * float64(time.Second))
+func (d *decisionState) copyTime(bytes int64) time.Duration {
+	return time.Duration(float64(bytes) / float64(d.throttleRate) * float64(time.Second))
 }
 
-// turnInterval is the least time between two turns, each of which reads all partitions.
-func (d *decision) turnInterval() time.Duration {
-	return min(max(minTurnInterval, time.Duration(len(d.observation.partitions)/partitionsReadPerSecond)*time.Second),
-		maxTurnInterval)
+// iterationInterval is the least time between two iterations, each of which reads all partitions.
+func (d *decisionState) iterationInterval() time.Duration {
+	return min(max(minIterationInterval, time.Duration(len(d.observation.partitions)/partitionsReadPerSecond)*time.Second),
+		maxIterationInterval)
 }
 
 // rateWindow is the time over which Progress.Rate is averaged.

@@ -8,7 +8,8 @@ import (
 )
 
 // This file remembers the changes that Kafka has refused, and decides when to retry them and when to give up. A step is the
-// planned change of one partition. A refusal concerns one partition or topic, and a denial concerns the whole rebalance.
+// planned change of one partition. Most errors hold up only one partition or topic. A fatal error, such as a missing permission
+// on the cluster, fails the whole rebalance.
 
 const (
 	// minRetryDelay and maxRetryDelay bound the delay before a change that Kafka refused is tried again.
@@ -17,8 +18,8 @@ const (
 	// refusalGracePeriod is how long Kafka has to repeat a permanent error before the executor gives up. The executor does
 	// not give up at once, because a tool that replaces ACLs leaves a user without any permissions for a moment.
 	refusalGracePeriod = 15 * time.Second
-	// denialExpiry is how long a denial (see recordDenial) is remembered if Kafka does not repeat it.
-	denialExpiry = 2 * time.Minute
+	// fatalErrorExpiry is how long a fatal error (see recordIfFatal) is remembered if Kafka does not repeat it.
+	fatalErrorExpiry = 2 * time.Minute
 	// wholeTopic is the partition number under which a refused change of a topic config is stored.
 	wholeTopic = -1
 )
@@ -29,8 +30,8 @@ type refusal struct {
 	// permanentSince is when Kafka first returned a permanent error. retryAt is when to try again.
 	permanentSince, retryAt time.Time
 	backoff                 time.Duration
-	// isFinal reports that Kafka has returned a permanent error for refusalGracePeriod, so the change is given up.
-	isFinal bool
+	// isGracePeriodOver reports that Kafka has returned a permanent error for refusalGracePeriod, so the change is given up.
+	isGracePeriodOver bool
 }
 
 // isPermanent reports whether an error is one that retrying cannot fix.
@@ -47,7 +48,7 @@ func (r refusal) withError(at time.Time, err error) refusal {
 	r.err = err
 	r.backoff = min(max(minRetryDelay, 2*r.backoff), maxRetryDelay)
 	r.retryAt = at.Add(r.backoff)
-	r.isFinal = isPermanent(err) && at.Sub(r.permanentSince) >= refusalGracePeriod
+	r.isGracePeriodOver = isPermanent(err) && at.Sub(r.permanentSince) >= refusalGracePeriod
 	return r
 }
 
@@ -55,37 +56,38 @@ func (r refusal) withError(at time.Time, err error) refusal {
 func (h *history) recordRefusal(tp observed.TopicPartition, at time.Time, err error) {
 	h.refusals[tp] = h.refusals[tp].withError(at, err)
 	if tp.Partition != wholeTopic && errors.Is(err, observed.ErrAuthorization) {
-		h.recordDenial(at, err) // reassignments need a permission on the cluster, so all partitions are affected
+		h.recordIfFatal(at, err) // reassignments need a permission on the cluster, so all partitions are affected
 	}
 }
 
-// recordDenial records a denial: a permanent error, such as a missing permission, that affects all steps. It ignores other
-// errors. Once Kafka has repeated a denial for refusalGracePeriod, the execution fails.
-func (h *history) recordDenial(at time.Time, err error) {
-	if !isPermanent(err) || h.denial.isFinal {
+// recordIfFatal records the error of a call that all steps need. The error is fatal if it is permanent, such as a missing
+// permission, and is ignored otherwise. Once Kafka has repeated a fatal error for refusalGracePeriod, the execution fails.
+func (h *history) recordIfFatal(at time.Time, err error) {
+	if !isPermanent(err) || h.fatalError.isGracePeriodOver {
 		return
 	}
-	if at.Sub(h.deniedAt) > denialExpiry {
-		h.denial = refusal{}
+	if at.Sub(h.fatalErrorAt) > fatalErrorExpiry {
+		h.fatalError = refusal{}
 	}
-	h.denial = h.denial.withError(at, err)
-	h.deniedAt = at
+	h.fatalError = h.fatalError.withError(at, err)
+	h.fatalErrorAt = at
 }
 
-func topicKey(topic string) observed.TopicPartition {
+// wholeTopicKey returns the key in history.refusals for a refused change of a topic config.
+func wholeTopicKey(topic string) observed.TopicPartition {
 	return observed.TopicPartition{Topic: topic, Partition: wholeTopic}
 }
 
-// waitsAfterRefusal reports whether a step must not go on because Kafka has refused a change for key, which is its partition
-// or its topic. The step fails if the refusal is final, and waits if the retry is not due yet. If the retry is due, the
+// blockStepIfKafkaRefused reports whether a step must not go on because Kafka has refused a change for key, which is its partition
+// or its topic. The step fails if the grace period is over, and waits if the retry is not due yet. If the retry is due, the
 // result is false, but the step still shows the refusal as its reason.
-func (d *decision) waitsAfterRefusal(s *step, key observed.TopicPartition) bool {
+func (d *decisionState) blockStepIfKafkaRefused(s *step, key observed.TopicPartition) bool {
 	r, refused := d.history.refusals[key]
 	switch {
 	case !refused:
 		return false
-	case r.isFinal:
-		s.markWaiting(Refused, "Kafka refused it: %v", r.err)
+	case r.isGracePeriodOver:
+		s.setReason(Refused, "Kafka refused it: %v", r.err)
 		s.phase = failed
 		return true
 	}
@@ -97,6 +99,6 @@ func (d *decision) waitsAfterRefusal(s *step, key observed.TopicPartition) bool 
 }
 
 // isBackingOff reports whether it is too early to ask again for what Kafka refused.
-func (d *decision) isBackingOff(key observed.TopicPartition) bool {
+func (d *decisionState) isBackingOff(key observed.TopicPartition) bool {
 	return d.observation.at.Before(d.history.refusals[key].retryAt)
 }

@@ -93,7 +93,7 @@ func TestExecutingAFinishedProposalAgainWritesNothingToKafka(t *testing.T) {
 
 // Killed at every write in turn, or with its answer lost, a run goes on in another process
 // as if nothing had happened.
-func TestRebalanceResumesAfterACrashAtAnyWrite(t *testing.T) {
+func TestRebalanceResumesIfSluiceCrashesDuringAnyWriteToKafka(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.run(w.executor(w.propose(to)), settings{Throttle: 100 * mb})

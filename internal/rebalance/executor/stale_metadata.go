@@ -30,12 +30,12 @@ func distanceToTarget(s *proposal.Step, replicas []int32) int {
 	return 1 + len(brokerids.Without(s.To, replicas)) + len(brokerids.Without(replicas, s.To))
 }
 
-// furthestAssignment returns the view of a partition that is closer to the target: the current metadata, or the assignment
+// partitionClosestToTarget returns the view of a partition that is closer to the target: the current metadata, or the assignment
 // that was confirmed earlier. Metadata that has moved away from the target is normally stale. It is believed in two cases:
 //
 //   - It shows an assignment that the step cannot have produced, so somebody else has reassigned the partition.
 //   - A broker of the confirmed assignment has since reported that it has no log of the partition.
-func (d *decision) furthestAssignment(s *step) *observed.Partition {
+func (d *decisionState) partitionClosestToTarget(s *step) *observed.Partition {
 	confirmed := d.history.confirmedAssignments[s.key()]
 	if confirmed == nil || !isBetweenFromAndTo(s.Step, s.current.Replicas) ||
 		distanceToTarget(s.Step, s.current.Replicas) <= distanceToTarget(s.Step, confirmed.Replicas) {
@@ -50,18 +50,18 @@ func (d *decision) furthestAssignment(s *step) *observed.Partition {
 }
 
 // lacksLog reports whether a broker is known to have no log of a partition.
-func (d *decision) lacksLog(s *step, id int32) bool {
+func (d *decisionState) lacksLog(s *step, id int32) bool {
 	b := d.brokers[id]
 	if b == nil || b.dirsErr != nil {
 		return false
 	}
-	_, at := b.findLog(s.key(), false)
-	return at < 0
+	_, dirIndex := b.findLog(s.key(), currentLog)
+	return dirIndex < 0
 }
 
-// mayHaveUnseenReplicas reports whether a partition may already have new replicas that the metadata does not show. Then only
+// metadataMayLackNewReplicas reports whether a partition may already have new replicas that the metadata does not show. Then only
 // the target assignment is safe to send, because it deletes none of them.
-func (d *decision) mayHaveUnseenReplicas(s *step) bool {
+func (d *decisionState) metadataMayLackNewReplicas(s *step) bool {
 	if sent, known := d.history.acceptedAssignments[s.key()]; known {
 		return len(brokerids.Without(sent.replicas, s.current.Replicas)) > 0
 	}
@@ -75,15 +75,16 @@ func (s *step) hasAdvanced() bool {
 		containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
 }
 
-// rememberConfirmedAssignments stores in h.confirmedAssignments the assignment of each partition that has advanced toward its target,
-// and forgets assignments that no longer apply.
-func (h *history) rememberConfirmedAssignments(d *decision) {
+// rememberConfirmedAssignments stores in h.confirmedAssignments the assignment of each partition that has advanced toward its
+// target, and forgets assignments that no longer apply.
+func (h *history) rememberConfirmedAssignments(d *decisionState) {
 	for i := range d.steps {
 		s := &d.steps[i]
 		confirmed := h.confirmedAssignments[s.key()]
 		switch {
 		case s.phase == skipped || s.reason == OtherReassignment:
 			delete(h.confirmedAssignments, s.key())
+		// Keep what is stored while a reassignment is in flight, or while the metadata lacks the partition or may be stale.
 		case s.phase == copying || s.reason == NotShown || confirmed != nil && s.current == &confirmed.Partition:
 		case confirmed != nil && slices.Equal(confirmed.Replicas, s.current.Replicas):
 			confirmed.Leader = s.current.Leader

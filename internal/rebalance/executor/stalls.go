@@ -19,8 +19,9 @@ const (
 	recoveryReadings = 6
 )
 
-// Gain tracks whether a new replica is catching up with its leader. The package ccexecutor uses it, too. Normally only a new
-// smallest lag counts as progress, because even the lag of a copy that is too slow falls between bursts of writes.
+// Gain tracks whether a new replica is catching up with its leader. It is exported for rebalances that Cruise Control executes
+// (package ccexecutor). Normally only a new smallest lag counts as progress, because even the lag of a copy that is too slow
+// falls between bursts of writes.
 type Gain struct {
 	// progressAt is when the copy last made progress, or started.
 	progressAt time.Time
@@ -64,7 +65,7 @@ func (g Gain) After(at time.Time, lag, end int64) Gain {
 
 // findStalls counts the copies that make no progress. It gives their steps the reason Stalled, unless they already have
 // another reason to wait.
-func (d *decision) findStalls() {
+func (d *decisionState) findStalls() {
 	d.copyProgress = map[replica]Gain{}
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -84,7 +85,7 @@ func (d *decision) findStalls() {
 
 // trackCopy returns the Gain of a copy, and stores it in d.copyProgress. It updates the Gain with lag and end only if they
 // are known and were just read from the brokers.
-func (d *decision) trackCopy(s *step, broker int32, known bool, lag, end int64) Gain {
+func (d *decisionState) trackCopy(s *step, broker int32, known bool, lag, end int64) Gain {
 	key := replica{s.key(), broker}
 	g, isTracked := d.history.copyProgress[key]
 	if !isTracked {
@@ -97,14 +98,14 @@ func (d *decision) trackCopy(s *step, broker int32, known bool, lag, end int64) 
 	return g
 }
 
-func (d *decision) markStalled(s *step, why string) {
+func (d *decisionState) markStalled(s *step, why string) {
 	d.stalledCopies++
 	if s.reason == "" {
 		s.setReason(Stalled, "%s", why)
 	}
 }
 
-func (d *decision) explainStall(s *step, broker int32, g Gain) string {
+func (d *decisionState) explainStall(s *step, broker int32, g Gain) string {
 	leader := s.current.Leader
 	symptom := fmt.Sprintf("the copy to broker %d has gained nothing for two minutes", broker)
 	for _, id := range []int32{broker, leader} {
@@ -122,7 +123,7 @@ func (d *decision) explainStall(s *step, broker int32, g Gain) string {
 
 // findStalledDirMoves finds stalled moves between the log directories of a broker. They count as stalled only if none of the
 // broker's moves makes progress, because Kafka copies one of them at a time (LocalLeaderEndPoint.selectPartitionToFetch).
-func (d *decision) findStalledDirMoves() {
+func (d *decisionState) findStalledDirMoves() {
 	var moving []*dirMove
 	lastProgressAt := map[int32]time.Time{}
 	for i := range d.steps {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestReassignmentFinishesWhileRetentionKeepsABusyPartitionFromGrowing(t *testing.T) {
+func TestReassignmentFinishesWhenABusyPartitionIsAtItsRetentionLimit(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		check    time.Duration
@@ -88,7 +88,7 @@ func TestProgressSaysForEachTopicWhyItsPartitionsWait(t *testing.T) {
 	}
 }
 
-func TestThrottleIsLoweredOnlyForALaggingFollowerThatStillFetches(t *testing.T) {
+func TestRebalanceSlowsDownForALaggingFollowerOnlyIfItStillFetches(t *testing.T) {
 	t.Parallel()
 	start := func(bandwidth int64) (*world, *executor.Executor) {
 		all := brokers(3, 1000*gb)

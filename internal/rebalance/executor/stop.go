@@ -11,7 +11,7 @@ import (
 // a cancellation leaves behind. A step is the planned change of one partition.
 
 // cancelReassignments cancels the reassignments in flight for which that is safe.
-func (d *decision) cancelReassignments() {
+func (d *decisionState) cancelReassignments() {
 	for i := range d.steps {
 		if s := &d.steps[i]; s.phase == copying {
 			d.tryCancel(s)
@@ -22,7 +22,7 @@ func (d *decision) cancelReassignments() {
 // abandonUnfinishedSteps gives up on canceling once cancelTimeout has passed. It warns of the moves that are still in flight,
 // and leaves Kafka to complete the reassignments without a throttle. Waiting longer would do harm: these partitions are short
 // of in-sync replicas, and every other rebalance of the cluster waits for this one.
-func (d *decision) abandonUnfinishedSteps() {
+func (d *decisionState) abandonUnfinishedSteps() {
 	var stillReassigning, stillMovingDirs []string
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -34,7 +34,7 @@ func (d *decision) abandonUnfinishedSteps() {
 			d.warnAboutFullDisks(s)
 		}
 		for j := range s.dirMoves {
-			if move := &s.dirMoves[j]; move.copiedBytes >= 0 {
+			if move := &s.dirMoves[j]; move.copiedBytes >= 0 { // copiedBytes is -1 until the move has started
 				stillMovingDirs = append(stillMovingDirs, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
 				move.to.incomingBytes += move.remainingBytes
 				d.keepDirMovesPaused(move)
@@ -53,9 +53,10 @@ func (d *decision) abandonUnfinishedSteps() {
 
 // warnAboutFullDisks warns of the disks that an abandoned copy would fill. The copy cannot stay throttled to protect them,
 // because the throttle would slow down the next rebalance, and also the replica itself once it is complete.
-func (d *decision) warnAboutFullDisks(s *step) {
+func (d *decisionState) warnAboutFullDisks(s *step) {
 	for _, c := range s.copies {
-		if c.dir.wouldBeTooFull(d.rate) && len(d.warnings) < maxListedItems {
+		// The throttle rate says how much can arrive before Kafka has deleted the logs of canceled copies.
+		if c.dir.wouldBeTooFull(d.throttleRate) && len(d.warnings) < maxListedItems {
 			d.warn("%s of broker %d has too little space for the rest of %s-%d; make room there at once", c.dir.Path, c.broker.ID, s.Topic, s.Partition)
 		}
 	}
@@ -63,8 +64,8 @@ func (d *decision) warnAboutFullDisks(s *step) {
 
 // keepDirMovesPaused keeps the moves between a broker's log directories throttled to a standstill if an abandoned move would
 // fill its target disk. It is the only throttle that a stop leaves behind on purpose.
-func (d *decision) keepDirMovesPaused(move *dirMove) {
-	if move.to.wouldBeTooFull(d.rate) && !move.broker.betweenDirs.paused {
+func (d *decisionState) keepDirMovesPaused(move *dirMove) {
+	if move.to.wouldBeTooFull(d.throttleRate) && !move.broker.betweenDirs.paused {
 		move.broker.betweenDirs.paused = true
 		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", move.broker.ID, move.to.Path)
 	}
@@ -73,17 +74,17 @@ func (d *decision) keepDirMovesPaused(move *dirMove) {
 // restoreReplicaOrder gives partitions back the order of replicas that they had before a reassignment was cancelled. Kafka
 // moves the replica that would have been removed to the end of the assignment, and that replica is often the preferred
 // leader. For example, canceling a move from [1,2,3] to [4,2,3] leaves [2,3,1].
-func (d *decision) restoreReplicaOrder() {
+func (d *decisionState) restoreReplicaOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previousTurn.wasNeverReassigned ||
-			s.hasForeignLeader || !s.hasCancelledOrder() || d.isBackingOff(s.key()) || d.mayHaveUnseenReplicas(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previousIteration.wasNeverReassigned ||
+			s.hasExternalLeaderChange || !s.replicaOrderSuggestsCancellation() || d.isBackingOff(s.key()) || d.metadataMayLackNewReplicas(s) {
 			continue
 		}
 		original := originalOrder(s.Step, s.current.Replicas)
-		if containsAny(original, d.newlyDemoted) {
+		if containsAny(original, d.demotedSinceProposal) {
 			original = d.withDemotedLast(original)
-			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(original, s.current.Replicas) {
+			if !d.isDemotedSinceProposal(s.current.Replicas[0]) || slices.Equal(original, s.current.Replicas) {
 				continue // the current order may be the result of the demotion, so keep it
 			}
 		}
@@ -96,9 +97,9 @@ func (d *decision) restoreReplicaOrder() {
 	}
 }
 
-// hasCancelledOrder reports whether the order of the replicas looks like the result of a canceled reassignment: the last
-// replica is one that the step removes, and the order is not the original one.
-func (s *step) hasCancelledOrder() bool {
+// replicaOrderSuggestsCancellation reports whether the order of the replicas looks like the result of a canceled reassignment:
+// the last replica is one that the step removes, and the order is not the original one.
+func (s *step) replicaOrderSuggestsCancellation() bool {
 	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() ||
 		len(s.current.Replicas) != len(s.From) || !isAssignmentOfStep(s.Step, s.current.Replicas) {
 		return false

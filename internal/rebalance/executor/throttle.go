@@ -38,45 +38,45 @@ func LeastCopyTime(bytes int64, brokers int, throttle int64) (least time.Duratio
 }
 
 // chooseRate sets d.rate to the user's throttle, or else to the adaptive rate.
-func (d *decision) chooseRate() {
+func (d *decisionState) chooseRate() {
 	if d.settings.Throttle > 0 {
-		d.rate = max(d.settings.Throttle, minRate)
+		d.throttleRate = max(d.settings.Throttle, minRate)
 		return
 	}
-	d.rate = max(min(cmp.Or(d.history.rate, d.rateOfEarlierProcess(), startRate), MaxRate), minRate)
+	d.throttleRate = max(min(cmp.Or(d.history.rate, d.rateOfEarlierProcess(), startRate), MaxRate), minRate)
 	d.slowdownCause = d.history.slowdownCause
 	if d.observation.lag == nil || d.history.lag == nil || d.observation.lag == d.history.lag {
 		return
 	}
-	switch trend, probe := d.observation.lag.trendSince(d.history.lag, d.observation); {
+	switch trend, laggingReplica := d.observation.lag.trendSince(d.history.lag, d.observation); {
 	case trend == fallingBehind:
-		d.rate = max(d.rate/2, minRate)
-		d.slowdownCause = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", probe.partition.Topic, probe.partition.Partition, probe.follower, probe.leader)
+		d.throttleRate = max(d.throttleRate/2, minRate)
+		d.slowdownCause = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", laggingReplica.partition.Topic, laggingReplica.partition.Partition, laggingReplica.follower, laggingReplica.leader)
 	case trend == recovering:
 	case d.observation.lag.isControllerBehind(d.brokers):
-		d.rate = max(d.rate/2, minRate)
+		d.throttleRate = max(d.throttleRate/2, minRate)
 		d.slowdownCause = "a controller that shares its node with a broker falls behind"
 	default:
-		d.rate = min(d.rate+d.rate/4, MaxRate)
+		d.throttleRate = min(d.throttleRate+d.throttleRate/4, MaxRate)
 	}
 }
 
 // slowdownWaits returns a Wait that names the cause if the adaptive rate has dropped to a quarter of startRate or less.
-func (d *decision) slowdownWaits() []Wait {
-	if d.slowdownCause == "" || d.rate > startRate/4 || d.progress.InFlight == 0 {
+func (d *decisionState) slowdownWaits() []Wait {
+	if d.slowdownCause == "" || d.throttleRate > startRate/4 || d.progress.InFlight == 0 {
 		return nil
 	}
 	return []Wait{{
 		Reason: Slowed, Partitions: d.progress.InFlight,
-		Message: fmt.Sprintf("brokers copy at only %s/s, because %s; check that broker, or set a throttle", words.Size(d.rate), d.slowdownCause),
+		Message: fmt.Sprintf("brokers copy at only %s/s, because %s; check that broker, or set a throttle", words.Size(d.throttleRate), d.slowdownCause),
 	}}
 }
 
 // rateOfEarlierProcess returns the rate that an earlier process has set for this run; zero if there is none.
-func (d *decision) rateOfEarlierProcess() int64 {
+func (d *decisionState) rateOfEarlierProcess() int64 {
 	lowest := int64(0)
 	for _, id := range d.observation.brokerIDs {
-		rates, _ := d.observation.rates[id].Get()
+		rates, _ := d.observation.throttleRates[id].Get()
 		original, _ := d.history.originalRates[id].Get()
 		if rates.Follower != nil && !sameRate(rates.Follower, original.Follower) && (lowest == 0 || *rates.Follower < lowest) {
 			lowest = *rates.Follower
@@ -87,14 +87,14 @@ func (d *decision) rateOfEarlierProcess() int64 {
 
 // planThrottleRates adds to d.rates the brokers whose throttle rates have to change. Brokers that take part in current or
 // upcoming moves get the rate of this run. All other brokers get back the rates that they had before the run.
-func (d *decision) planThrottleRates() {
+func (d *decisionState) planThrottleRates() {
 	betweenBrokers, betweenDirs := d.involvedBrokers()
 	for _, id := range d.observation.brokerIDs {
 		b := d.brokers[id]
 		if b == nil {
 			continue // the rates of an unregistered broker cannot be changed
 		}
-		current, known := d.observation.rates[id].Get()
+		current, known := d.observation.throttleRates[id].Get()
 		switch {
 		case known:
 			if want := d.desiredRates(b, current, betweenBrokers[id], betweenDirs[id]); !sameRates(want, current) ||
@@ -102,10 +102,11 @@ func (d *decision) planThrottleRates() {
 				d.rates[id] = want
 			}
 		case !b.Fenced:
-			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.observation.rates[id].Err())})
-		// The broker is down, and an earlier process may have set this run's rate on it. Restoring its rates works only if
-		// the addresses of the controllers are known. So the run tries a few times, but does not wait for it: the broker may
-		// have been removed, and a rate does no harm without throttled replicas.
+			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.observation.throttleRates[id].Err())})
+		// The broker is down, and an earlier process may have set this run's rate on it. Only a KRaft controller accepts a
+		// config change for such a broker, and Sluice may not know the controllers' addresses. So the run tries a few times to
+		// restore the rates, but does not wait for the broker to return: the broker may have been removed, and a rate does no
+		// harm without throttled replicas.
 		case !betweenBrokers[id] && !betweenDirs[id] && d.canTryToRestoreRates(id):
 			d.rates[id] = d.originalRates(id)
 		}
@@ -118,7 +119,7 @@ func (d *decision) planThrottleRates() {
 //   - The last write of this process had other rates, or its result is not known.
 //   - This process has not written the rates yet, and is about to start copies that involve the broker. An earlier process
 //     may just have removed the rates.
-func (d *decision) mustRewriteRates(id int32, want observed.ThrottleRates, takesPartInCopies bool) bool {
+func (d *decisionState) mustRewriteRates(id int32, want observed.ThrottleRates, takesPartInCopies bool) bool {
 	written, tried := d.history.writtenRates[id]
 	if !tried {
 		return takesPartInCopies && len(d.reassignments) > 0
@@ -129,7 +130,7 @@ func (d *decision) mustRewriteRates(id int32, want observed.ThrottleRates, takes
 
 // desiredRates returns the rates that a broker should have now. betweenBrokers and betweenDirs say whether it takes part in
 // moves between brokers, and between its own log directories.
-func (d *decision) desiredRates(b *broker, current observed.ThrottleRates, betweenBrokers, betweenDirs bool) observed.ThrottleRates {
+func (d *decisionState) desiredRates(b *broker, current observed.ThrottleRates, betweenBrokers, betweenDirs bool) observed.ThrottleRates {
 	want := d.originalRates(b.ID)
 	if betweenBrokers {
 		want.Leader = d.desiredRate(b, &b.outbound, current.Leader, want.Leader)
@@ -143,14 +144,14 @@ func (d *decision) desiredRates(b *broker, current observed.ThrottleRates, betwe
 
 // desiredRate returns the rate that one direction of a broker should have, or nil for no limit. current is the rate that the
 // broker has now, and original is the rate from before the run.
-func (d *decision) desiredRate(b *broker, traffic *copyTraffic, current, original *int64) *int64 {
-	rate := traffic.withProduceRate(d.rate)
+func (d *decisionState) desiredRate(b *broker, traffic *copyTraffic, current, original *int64) *int64 {
+	rate := traffic.plusProduceRate(d.throttleRate)
 	switch {
 	case traffic.paused: // this comes first, because a full disk would take all its replicas out of sync
 		rate = pausedRate
-	case traffic.hasForeignCatchUp && original == nil:
+	case traffic.hasLaggingFollowerThrottledByOthers && original == nil:
 		return nil
-	case traffic.hasForeignCatchUp:
+	case traffic.hasLaggingFollowerThrottledByOthers:
 		rate = max(rate, *original)
 	case current == nil:
 	case d.settings.Stop:
@@ -172,7 +173,7 @@ func sameRate(a, b *int64) bool {
 
 // involvedBrokers returns the brokers that take part in moves between brokers, and the brokers that move replicas between
 // their own log directories.
-func (d *decision) involvedBrokers() (betweenBrokers, betweenDirs map[int32]bool) {
+func (d *decisionState) involvedBrokers() (betweenBrokers, betweenDirs map[int32]bool) {
 	betweenBrokers = map[int32]bool{}
 	betweenDirs = map[int32]bool{}
 	for i := range d.steps {
@@ -197,12 +198,12 @@ const maxRestoreAttempts = 3
 
 // canTryToRestoreRates reports whether the original rates of a broker that is down are known, and attempts to restore them
 // are left.
-func (d *decision) canTryToRestoreRates(id int32) bool {
-	return d.history.originalRates[id].Known() && d.history.failedRestores[id] < maxRestoreAttempts
+func (d *decisionState) canTryToRestoreRates(id int32) bool {
+	return d.history.originalRates[id].Known() && d.history.failedRateRestores[id] < maxRestoreAttempts
 }
 
 // originalRates returns the rates that a broker had before this run, and goes back to.
-func (d *decision) originalRates(id int32) observed.ThrottleRates {
+func (d *decisionState) originalRates(id int32) observed.ThrottleRates {
 	rates, _ := d.history.originalRates[id].Get()
 	return rates
 }
@@ -225,7 +226,7 @@ func (h *history) learnOriginalRates(v *observation, s Settings) {
 		h.isResumed = h.hasAnyAssignmentChanged(v)
 	}
 	rate := cmp.Or(s.Throttle, startRate)
-	for id, rates := range v.rates {
+	for id, rates := range v.throttleRates {
 		current, known := rates.Get()
 		if !known || h.originalRates[id].Known() {
 			continue
@@ -245,7 +246,7 @@ func (h *history) learnOriginalRates(v *observation, s Settings) {
 // hasAnyAssignmentChanged reports whether some partition of the proposal has other replicas than when the proposal was made.
 func (h *history) hasAnyAssignmentChanged(v *observation) bool {
 	return slices.ContainsFunc(v.partitions, func(p observed.Partition) bool {
-		s := h.ownership.steps[p.Key()]
+		s := h.throttleOwnership.steps[p.Key()] // the steps of the proposal, by partition
 		return s != nil && !slices.Equal(p.Replicas, s.From)
 	})
 }
@@ -257,7 +258,7 @@ func (h *history) hasThrottledReplicaOn(v *observation, broker int32) bool {
 		for _, side := range []side{leaderSide, followerSide} {
 			for _, entry := range side.entriesIn(lists) {
 				if _, id, _ := observed.ParseThrottledReplica(entry); id == broker &&
-					h.ownership.owns(throttleEntry{topic, side, entry}) {
+					h.throttleOwnership.belongsToRebalance(throttleEntry{topic, side, entry}) {
 					return true
 				}
 			}

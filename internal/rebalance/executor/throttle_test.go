@@ -154,7 +154,7 @@ func TestRestartedBrokersCatchUpWithoutThrottle(t *testing.T) {
 }
 
 // Copies end though more is written than the throttle allows.
-func TestThrottleIsRaisedByTheProduceRate(t *testing.T) {
+func TestExecutorAddsTheProduceRateToTheReplicationThrottle(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, simulated.Options{Brokers: brokers(3, 1000*gb)})
 	w.Create("t", [][]int32{{0, 1}}, gb)
@@ -225,7 +225,7 @@ func TestThrottleIsRemovedFromABrokerThatDiesDuringTheRebalance(t *testing.T) {
 }
 
 // A plan that is made right after a run would take a rate that a broker still shows for the user's own.
-func TestRebalanceEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T) {
+func TestRebalanceEndsOnlyWhenTheRestoredThrottleRatesAreVisible(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Delay(0, 5*time.Second)
@@ -237,7 +237,7 @@ func TestRebalanceEndsOnlyWhenBrokersShowTheirPreviousThrottleRates(t *testing.T
 	}
 }
 
-func TestThrottleIsSetEvenIfStaleBrokerConfigAlreadyShowsTheRate(t *testing.T) {
+func TestExecutorSetsTheThrottleEvenIfABrokerStillReportsADeletedOne(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	p, rate := w.propose(to), 50*mb

@@ -11,7 +11,8 @@ import (
 
 // Kafka throttles only the replicas that are listed in a topic's leader.replication.throttled.replicas and
 // follower.replication.throttled.replicas. This file adds entries to these two lists while replicas are copied, and removes
-// them afterward. A step is the planned change of one partition.
+// them afterward. A step is the planned change of one partition. A decisionState holds the input and the results of one
+// iteration of the executor.
 
 const (
 	// maxThrottleListBytes limits the length of each list. Kafka accepts 32,767 characters in a topic config.
@@ -44,10 +45,10 @@ func (s *step) throttleEntries() (t observed.ThrottledReplicas) {
 
 // areThrottlesKnown reports whether the current throttles of a step's topic and running brokers could be read. A copy must not
 // start otherwise, because the throttles could not be restored afterward.
-func (d *decision) areThrottlesKnown(s *step) bool {
+func (d *decisionState) areThrottlesKnown(s *step) bool {
 	for _, ids := range [][]int32{s.existingReplicas, s.addingReplicas} {
 		for _, id := range ids {
-			if b := d.brokers[id]; b != nil && !b.Fenced && !d.observation.rates[id].Known() {
+			if b := d.brokers[id]; b != nil && !b.Fenced && !d.observation.throttleRates[id].Known() {
 				return false
 			}
 		}
@@ -56,9 +57,9 @@ func (d *decision) areThrottlesKnown(s *step) bool {
 	return !wasRead || list.Known()
 }
 
-// tryReserveListRoom reports whether the lists of a topic have room for the entries of one more step. If so, it reserves that
-// room in d.throttleListBytes.
-func (d *decision) tryReserveListRoom(s *step) bool {
+// tryReserveThrottleEntries reports whether the lists of a topic have room for the entries of one more step. If so, it reserves
+// that room in d.throttleListBytes.
+func (d *decisionState) tryReserveThrottleEntries(s *step) bool {
 	usedBytes, counted := d.throttleListBytes[s.Topic]
 	if !counted {
 		current, _ := d.observation.throttledReplicas[s.Topic].Get()
@@ -86,7 +87,7 @@ func listLength(list []string) int {
 
 // planThrottledReplicas decides which entries to add to the lists of topics, and which to remove. Replicas that are being
 // copied need an entry. The other entries that this rebalance has added are removed.
-func (d *decision) planThrottledReplicas() {
+func (d *decisionState) planThrottledReplicas() {
 	existing := d.observedEntries()
 	wanted := map[throttleEntry]bool{}
 	for i := range d.steps {
@@ -105,6 +106,7 @@ func (d *decision) planThrottledReplicas() {
 			}
 		}
 	}
+	// Brokers show new entries with a delay, so the entries that this process has written are added to the observed ones.
 	maps.Copy(existing, d.history.addedEntries)
 	d.planThrottleRemovals(existing, wanted)
 }
@@ -112,19 +114,19 @@ func (d *decision) planThrottledReplicas() {
 // needsEntry reports whether an entry of a step has to be added. existing has the entries that Kafka reports. A step that is
 // just starting adds its entries even if Kafka reports them, because the executor may just have removed them, and brokers
 // report config changes with a delay.
-func (d *decision) needsEntry(s *step, key throttleEntry, existing map[throttleEntry]bool) bool {
+func (d *decisionState) needsEntry(s *step, key throttleEntry, existing map[throttleEntry]bool) bool {
 	switch {
 	case existing[throttleEntry{key.topic, key.side, allReplicas}]:
 		return false
 	case existing[key]:
-		return s.started && d.history.ownership.owns(key)
+		return s.started && d.history.throttleOwnership.belongsToRebalance(key)
 	}
-	return s.started || !d.isBackingOff(topicKey(key.topic))
+	return s.started || !d.isBackingOff(wholeTopicKey(key.topic))
 }
 
 // observedEntries returns the entries of all topics whose configs were just read. The other topics had no entries when they
 // were last read.
-func (d *decision) observedEntries() map[throttleEntry]bool {
+func (d *decisionState) observedEntries() map[throttleEntry]bool {
 	out := map[throttleEntry]bool{}
 	for _, topic := range slices.Sorted(maps.Keys(d.observation.throttledReplicas)) {
 		lists, known := d.observation.throttledReplicas[topic].Get()
@@ -140,11 +142,12 @@ func (d *decision) observedEntries() map[throttleEntry]bool {
 	return out
 }
 
-func (d *decision) planThrottleRemovals(existing, wanted map[throttleEntry]bool) {
+func (d *decisionState) planThrottleRemovals(existing, wanted map[throttleEntry]bool) {
+	// An entry belongs to the rebalance if it did not exist before, even if a process before a restart has written it.
 	for key := range existing {
 		// Topics whose lists were not read are skipped. That includes deleted topics, whose lists are gone.
 		if d.observation.throttledReplicas[key.topic].Known() && !wanted[key] &&
-			d.history.ownership.owns(key) && !d.belongsToForeignReassignment(key) {
+			d.history.throttleOwnership.belongsToRebalance(key) && !d.belongsToForeignReassignment(key) {
 			key.addTo(d.throttledReplicasToRemove)
 		}
 	}
@@ -173,7 +176,7 @@ func (key throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
 
 // belongsToForeignReassignment reports whether an entry probably belongs to a reassignment of somebody else: its partition is
 // being reassigned, but not by this rebalance, and this process has not added the entry.
-func (d *decision) belongsToForeignReassignment(key throttleEntry) bool {
+func (d *decisionState) belongsToForeignReassignment(key throttleEntry) bool {
 	id, _, _ := observed.ParseThrottledReplica(key.entry)
 	p := observed.FindPartition(d.observation.partitions, observed.TopicPartition{Topic: key.topic, Partition: id})
 	s := d.findStep(key.topic, id)

@@ -17,11 +17,12 @@ const (
 	DiskOffline Reason = "DiskOffline"
 	DiskUnknown Reason = "DiskUnknown"
 	NoLeader    Reason = "NoLeader"
-	// NotShown: the metadata lacks the partition, or may be stale.
+	// NotShown: the brokers' metadata does not show the partition, or may not show its latest assignment.
 	NotShown          Reason = "NotShown"
 	OtherReassignment Reason = "OtherReassignment"
 	OutOfSync         Reason = "OutOfSync"
-	Refused           Reason = "Refused"
+	// Refused: Kafka has rejected a change, such as a reassignment or a throttle, or the throttle does not fit into its config.
+	Refused Reason = "Refused"
 	// Slowed: the rate is kept low, because a replica that is not being moved falls behind.
 	Slowed Reason = "Slowed"
 	// Stalled: a copy has not reduced its lag for two minutes, and none of the other reasons explains that.
@@ -29,16 +30,16 @@ const (
 	ThrottleUnknown Reason = "ThrottleUnknown"
 )
 
-// waits returns the reasons why steps cannot continue, or throttles cannot be read or removed. The reasons that affect the
-// most partitions come first, and at most maxListedItems are returned.
-func (d *decision) waits() []Wait {
+// waits returns the reasons that this iteration of the executor has found why steps cannot continue, or why throttles cannot be
+// read or removed. The reasons that affect the most partitions come first, and at most maxListedItems are returned.
+func (d *decisionState) waits() []Wait {
 	out := slices.Concat(groupWaits(d.steps), d.slowdownWaits(), d.throttleWaits)
 	slices.SortStableFunc(out, compareMostPartitionsFirst)
 	return out[:min(len(out), maxListedItems)]
 }
 
 // topicWaits returns, for each topic with waiting steps, the Wait that affects most of its partitions.
-func (d *decision) topicWaits() map[string]Wait {
+func (d *decisionState) topicWaits() map[string]Wait {
 	out := map[string]Wait{}
 	for first, end := 0, 0; first < len(d.steps); first = end {
 		for end < len(d.steps) && d.steps[end].Topic == d.steps[first].Topic {

@@ -24,11 +24,11 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 		if !answered {
 			continue
 		}
-		noReplicaFindings := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
+		needsMetadataCheck := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
 		// The metadata is checked too, because a broker creates a log only a moment after the controller has given it the
 		// replica.
-		if assigned := c.countAssignedPartitions(id); assigned.count > 0 && noReplicaFindings {
-			f.notMet(transient, "broker %d is still a replica of %s", id, assigned.describe("partition"))
+		if assigned := c.countAssignedPartitions(id); assigned.count > 0 && needsMetadataCheck {
+			f.notMet(mayResolveSoon, "broker %d is still a replica of %s", id, assigned.describe("partition"))
 		}
 	}
 }
@@ -43,6 +43,7 @@ func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *finding
 			continue
 		}
 		hidden, known := c.hiddenTopics.Get()
+		// pattern matches topic names that the user may not describe. It is empty if the user may describe all topics.
 		if pattern, err := kafka.HiddenPattern(ctx); err != nil || pattern != "" || !known || len(hidden) > 0 {
 			return
 		}
@@ -59,7 +60,7 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		// The metadata does not say in which directory a replica is.
 		if !c.isRunning(id) && c.countAssignedPartitions(id).count > 0 {
-			f.unknown(needsUser, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
+			f.unknown(needsManualFix, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
 			continue
 		}
 		dirs, answered := c.logDirs(f, id)
@@ -74,7 +75,7 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 			if i := slices.Index(paths, path); i >= 0 {
 				c.checkNoLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
 			} else {
-				f.notMet(needsMoves, "broker %d has no log directory %s, but %s", id, path, strings.Join(paths, ", "))
+				f.notMet(needsWaitOrNewPlan, "broker %d has no log directory %s, but %s", id, path, strings.Join(paths, ", "))
 			}
 		}
 	}
@@ -89,7 +90,7 @@ func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
 	}
 	dirs, known := c.dirs[id].Get()
 	if !known {
-		f.unknown(mayNeedUser, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+		f.unknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
 	}
 	return dirs, known
 }
@@ -98,10 +99,10 @@ func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
 // is empty only if no topic can be hidden from the user.
 func (c *cluster) checkStoppedBrokerEmpty(f *findings, id int32) {
 	brokerState := "is down"
-	if _, registered := c.registration.Broker(id); !registered {
+	if _, registered := c.brokerList.Broker(id); !registered {
 		brokerState = "is not registered"
 	}
-	pattern, known := c.hiddenPattern.Get()
+	pattern, known := c.undescribableTopicPattern.Get()
 	hidden, _ := c.hiddenTopics.Get()
 	if len(hidden) > 0 {
 		pattern = hidden[0]
@@ -109,15 +110,15 @@ func (c *cluster) checkStoppedBrokerEmpty(f *findings, id int32) {
 	reportExcluded(f, fmt.Sprintf("broker %d", id), c.countExcludedReplicas(id))
 	assigned := c.countAssignedPartitions(id)
 	if assigned.count > 0 {
-		f.notMet(needsMoves, "broker %d %s, and is a replica of %s", id, brokerState, assigned.describe("partition"))
+		f.notMet(needsWaitOrNewPlan, "broker %d %s, and is a replica of %s", id, brokerState, assigned.describe("partition"))
 	}
 	switch {
 	case pattern != "":
-		f.unknown(needsUser, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, brokerState, pattern, grantDescribeAdvice)
+		f.unknown(needsManualFix, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, brokerState, pattern, grantDescribeAdvice)
 	case !known:
-		f.unknown(mayNeedUser, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, brokerState, c.hiddenPattern.Err())
-	case len(c.unlistedTopics) > 0:
-		f.unknown(mayNeedUser, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, brokerState, c.unlistedTopics[0], grantDescribeAdvice)
+		f.unknown(mayNeedManualFix, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, brokerState, c.undescribableTopicPattern.Err())
+	case len(c.topicsMissingFromMetadata) > 0:
+		f.unknown(mayNeedManualFix, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, brokerState, c.topicsMissingFromMetadata[0], grantDescribeAdvice)
 	case assigned.count == 0:
 		f.warn("broker %d %s, so its disks were not read; no partition names it", id, brokerState)
 	}
@@ -136,12 +137,12 @@ func (c *cluster) countAssignedPartitions(id int32) (assigned countWithExample) 
 // checkNoLogs records a finding for each kind of log in the directories (see logsByKind), and for each offline directory.
 // location names the broker or the directory in the messages. It returns false if it has reported ordinary or excluded
 // replicas, so that the caller does not report them again.
-func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (noReplicaFindings bool) {
+func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (needsMetadataCheck bool) {
 	var logs logsByKind
 	for i := range dirs {
 		if dirs[i].Offline {
 			// ReplicaManager.describeLogDirs lists no logs for an offline directory.
-			f.unknown(needsUser, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
+			f.unknown(needsManualFix, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
 				dirs[i].Path, id, stopBrokerAdvice(len(dirs) > 1))
 		}
 		for _, log := range dirs[i].Held {
@@ -150,16 +151,17 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 	}
 	reportExcluded(f, location, logs.excluded)
 	if logs.hidden.count > 0 {
-		f.notMet(needsUser, "%s holds %s of topics that this user may not describe; %s", location, logs.hidden.describe("replica"), grantDescribeAdvice)
+		f.notMet(needsManualFix, "%s holds %s of topics that this user may not describe; %s", location, logs.hidden.describe("replica"), grantDescribeAdvice)
 	}
 	if logs.future.count > 0 {
-		f.notMet(needsMoves, "%s is receiving %s from another log directory; wait until that is done", location, logs.future.describe("replica"))
+		f.notMet(needsWaitOrNewPlan, "%s is receiving %s from another log directory; wait until that is done", location, logs.future.describe("replica"))
 	}
 	if logs.stray.count > 0 {
-		f.notMet(mayNeedUser, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.registration.OnlyRunning))
+		// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
+		f.notMet(mayNeedManualFix, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.brokerList.OnlyRunning))
 	}
 	if logs.replicas.count > 0 {
-		f.notMet(needsMoves, "%s still holds %s", location, logs.replicas.describe("replica"))
+		f.notMet(needsWaitOrNewPlan, "%s still holds %s", location, logs.replicas.describe("replica"))
 	}
 	return logs.replicas.count+logs.excluded.count == 0
 }

@@ -10,9 +10,9 @@ import (
 // Factor checks whether one topic has the given replication factor. Unlike Check, it does not ask Kafka: the caller passes
 // all partitions, freshly read and sorted by topic and ID.
 //
-// Counting the replicas is not enough, because a broker with stale metadata may still show a new replica whose copy was
-// canceled. New replicas are added at the end of the assignment, and a canceled one is outside the ISR. So the last replica
-// has to be in sync. The other replicas need not be, because a dead broker does not keep a topic from getting more replicas.
+// Counting the replicas is not enough, because a broker with stale metadata may still show a new replica whose reassignment was
+// canceled. New replicas are added at the end of the assignment, and a canceled one is outside the ISR. So the last replica has
+// to be in sync. The other replicas need not be, because a dead broker does not keep a topic from getting more replicas.
 func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
 	var f findings
 	checkFactor(&f, partitions, topic, factor)
@@ -39,16 +39,17 @@ func checkFactor(f *findings, partitions []observed.Partition, topic string, fac
 			newestOutOfSync.add(topic, p.ID)
 		}
 	}
+	// The first argument of each finding says what it takes for the problem to go away.
 	if i == first {
-		f.unknown(transient, "Kafka does not show topic %s: it was deleted, or this user may not describe it", topic)
+		f.unknown(mayResolveSoon, "Kafka does not show topic %s: it was deleted, or this user may not describe it", topic)
 	}
 	if reassigning.count > 0 {
-		f.notMet(needsMoves, "a reassignment is still in flight for %s", reassigning.describe("partition"))
+		f.notMet(needsWaitOrNewPlan, "a reassignment is still in flight for %s", reassigning.describe("partition"))
 	}
 	if newestOutOfSync.count > 0 {
-		f.unknown(transient, "the newest replica of %s is not in sync; start its broker if it is down", newestOutOfSync.describe("partition"))
+		f.unknown(mayResolveSoon, "the newest replica of %s is not in sync; start its broker if it is down", newestOutOfSync.describe("partition"))
 	}
 	if wrongFactor.count > 0 {
-		f.notMet(transient, "the replication factor is not %d for %s", factor, wrongFactor.describe("partition"))
+		f.notMet(mayResolveSoon, "the replication factor is not %d for %s", factor, wrongFactor.describe("partition"))
 	}
 }

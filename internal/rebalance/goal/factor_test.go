@@ -54,7 +54,7 @@ func TestReplicationFactorGoalIsMetOnlyIfTheTopicHasTheRequestedFactor(t *testin
 	}
 }
 
-func TestCanceledReplicaInStaleMetadataDoesNotCountTowardTheReplicationFactor(t *testing.T) {
+func TestReplicationFactorIsNotConfirmedIfStaleMetadataShowsACanceledReassignment(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, 100*gb, 0, 1)
 	g := goal.Goal{

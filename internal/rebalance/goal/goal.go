@@ -56,7 +56,8 @@ func Of(p *proposal.Proposal) Goal {
 //   - Topics have their replication factor if each partition has that many replicas, its newest replica is in sync, and it is
 //     not being reassigned.
 //   - Topics are moved if the approved steps have been carried out, and all their replicas are on the chosen brokers.
-//   - Brokers are demoted if they are neither leader nor preferred leader of any partition, and hold no hidden topic.
+//   - Brokers are demoted if they are neither leader nor preferred leader of any partition, and list no log of a hidden topic.
+//     Brokers list such logs although the metadata leaves the topic out.
 //   - Leaders are balanced if the approved steps have been carried out, and the planned leaders lead. Promoted brokers also
 //     have to be in sync, and to lead their share of the partitions (see proposal.LeaderShare) or of the traffic.
 //   - Other goals are met if the approved steps have been carried out. Imbalance and hidden topics are only warnings.
@@ -64,7 +65,8 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
 	var f findings
 	if err != nil {
-		f.unknown(transient, "Kafka could not be asked: %v", err)
+		// The first argument of a finding says what it takes for the problem to go away.
+		f.unknown(mayResolveSoon, "Kafka could not be asked: %v", err)
 		return f.verdict()
 	}
 	switch g.Operation.Mode {
@@ -89,21 +91,21 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.warnAboutHiddenTopics(&f)
 	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
 		c.checkLeaders(&f, g)
-	case placement.Assigned:
+	case placement.Assigned: // the user has supplied the target assignments in a file
 		c.checkSteps(&f, g)
 	case placement.Full:
 		c.checkSteps(&f, g)
 		c.warnAboutImbalance(&f, g)
 		c.warnAboutHiddenTopics(&f)
 	default:
-		f.unknown(needsMoves, "mode %q has no goal that can be checked", g.Operation.Mode)
+		f.unknown(needsWaitOrNewPlan, "mode %q has no goal that can be checked", g.Operation.Mode)
 	}
 	return f.verdict()
 }
 
 func reportFullDisks(f *findings, unmet []placement.Unmet) {
 	for _, u := range unmet {
-		f.notMet(needsMoves, "broker %d: %s", u.Broker, u.Why)
+		f.notMet(needsWaitOrNewPlan, "broker %d: %s", u.Broker, u.Why)
 	}
 }
 

@@ -40,7 +40,7 @@ func TestBrokerMissingFromKafka3MetadataIsTreatedAsDown(t *testing.T) {
 	}
 }
 
-func TestBrokerRemovalCheckExplainsThatZooKeeperBrokersKeepStrayLogs(t *testing.T) {
+func TestVerificationExplainsAStrayLogIfTheClusterUsesZooKeeper(t *testing.T) {
 	w := kafka3World(t, simulated.ZooKeeper3)
 	w.create("payments", 1, gb, 0, 2)
 	w.fence(2)

@@ -10,9 +10,10 @@ import (
 )
 
 // checkLeaders checks the result of a rebalance that only changes leaders: one that demotes brokers, promotes brokers, or
-// balances leaders. It adds to f each reason why the result is not as intended.
+// balances leaders. It adds to f each reason why the result is not as intended, together with what it takes for that problem to
+// go away.
 func (c *cluster) checkLeaders(f *findings, g Goal) {
-	brokers := brokerids.Union(g.Operation.Brokers)
+	brokers := brokerids.Union(g.Operation.Brokers) // sorted, without duplicates
 	if g.Operation.Mode == placement.DemoteBrokers {
 		for _, id := range brokers {
 			c.checkDemoted(f, id, brokerids.Union(brokers, g.Demoted))
@@ -51,22 +52,23 @@ func (c *cluster) checkDemoted(f *findings, id int32, demoted []int32) {
 		}
 	}
 	if ledWhileReassigning.count > 0 {
-		f.notMet(needsMoves, "broker %d still leads %s with a reassignment in flight; demote it again when that is done", id, ledWhileReassigning.describe("partition"))
+		f.notMet(needsWaitOrNewPlan, "broker %d still leads %s with a reassignment in flight; demote it again when that is done", id, ledWhileReassigning.describe("partition"))
 	}
 	if preferredWhileReassigning.count > 0 {
-		f.notMet(needsMoves, "broker %d is the preferred leader of %s with a reassignment in flight; demote it again when that is done", id, preferredWhileReassigning.describe("partition"))
+		f.notMet(needsWaitOrNewPlan, "broker %d is the preferred leader of %s with a reassignment in flight; demote it again when that is done", id, preferredWhileReassigning.describe("partition"))
 	}
+	// In the next three messages, "keeps" means that the broker stays the leader or the preferred leader.
 	if onlyDemotedReplicas.count > 0 {
-		f.notMet(needsUser, "broker %d keeps %s with replicas only on demoted brokers; add or move a replica", id, onlyDemotedReplicas.describe("partition"))
+		f.notMet(needsManualFix, "broker %d keeps %s with replicas only on demoted brokers; add or move a replica", id, onlyDemotedReplicas.describe("partition"))
 	}
 	if onlyDemotedInISR.count > 0 {
-		f.notMet(needsUser, "broker %d keeps %s with no other replica in sync that may lead; wait until there is one", id, onlyDemotedInISR.describe("partition"))
+		f.notMet(needsManualFix, "broker %d keeps %s with no other replica in sync that may lead; wait until there is one", id, onlyDemotedInISR.describe("partition"))
 	}
 	if withCordonedReplica.count > 0 {
-		f.notMet(needsUser, "broker %d keeps %s with a replica on a cordoned broker; uncordon %s, demote, then cordon again", id, withCordonedReplica.describe("partition"), words.Brokers(cordoned, maxListedItems))
+		f.notMet(needsManualFix, "broker %d keeps %s with a replica on a cordoned broker; uncordon %s, demote, then cordon again", id, withCordonedReplica.describe("partition"), words.Brokers(cordoned, maxListedItems))
 	}
 	if withoutKnownCause.count > 0 {
-		f.notMet(transient, "broker %d is still the leader or the preferred leader of %s", id, withoutKnownCause.describe("partition"))
+		f.notMet(mayResolveSoon, "broker %d is still the leader or the preferred leader of %s", id, withoutKnownCause.describe("partition"))
 	}
 }
 
@@ -75,7 +77,7 @@ func isLeaderOrPreferred(p *observed.Partition, id int32) bool {
 }
 
 func (c *cluster) cordonedBrokers() (ids []int32) {
-	for _, b := range c.registration.Brokers {
+	for _, b := range c.brokerList.Brokers {
 		if isCordoned, _ := (observed.Cluster{LogDirs: c.dirs}).Cordoned(b.ID); isCordoned {
 			ids = append(ids, b.ID)
 		}
@@ -87,18 +89,18 @@ func (c *cluster) cordonedBrokers() (ids []int32) {
 // missing from the metadata, so the broker might still lead their partitions.
 func (c *cluster) checkNoHiddenLeaders(f *findings, id int32) {
 	dirs, answered := c.dirs[id].Get()
-	if pattern, known := c.hiddenPattern.Get(); !answered && (!known || pattern != "" || slices.ContainsFunc(c.unlistedTopics, c.mayBeHidden)) {
-		f.unknown(mayNeedUser, "broker %d does not answer, and may be the preferred leader of topics that are hidden from this user; %s, or start the broker", id, grantDescribeAdvice)
+	if pattern, known := c.undescribableTopicPattern.Get(); !answered && (!known || pattern != "" || slices.ContainsFunc(c.topicsMissingFromMetadata, c.mayBeHidden)) {
+		f.unknown(mayNeedManualFix, "broker %d does not answer, and may be the preferred leader of topics that are hidden from this user; %s, or start the broker", id, grantDescribeAdvice)
 	}
 	var hidden countWithExample
 	for i := range dirs {
-		for _, log := range dirs[i].Held {
+		for _, log := range dirs[i].Held { // the replicas in the directory
 			if !c.isAssigned(log.TopicPartition, id) && c.mayBeHidden(log.Topic) {
 				hidden.add(log.Topic, log.Partition)
 			}
 		}
 	}
 	if hidden.count > 0 {
-		f.unknown(mayNeedUser, "broker %d may lead %s that Kafka does not show; %s", id, hidden.describe("partition"), grantDescribeAdvice)
+		f.unknown(mayNeedManualFix, "broker %d may lead %s that Kafka does not show; %s", id, hidden.describe("partition"), grantDescribeAdvice)
 	}
 }

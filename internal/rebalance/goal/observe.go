@@ -24,17 +24,18 @@ type Kafka interface {
 
 // cluster is the state of Kafka against which Check verifies the result of a rebalance.
 type cluster struct {
-	registration observed.Registration
-	partitions   []observed.Partition
+	brokerList observed.Registration
+	partitions []observed.Partition
 	// dirs has the log directories of each running broker.
 	dirs map[int32]observed.Value[[]observed.LogDir]
-	// unlistedTopics are missing from partitions, although a broker has logs of them or the plan changes them. They are
+	// topicsMissingFromMetadata are missing from partitions, although a broker has logs of them or the plan changes them. They are
 	// hidden from the Kafka user, or were just deleted or created. They are sorted.
-	unlistedTopics []string
+	topicsMissingFromMetadata []string
 	// hiddenTopics are the topics, sorted, that are known to exist but that the user may not describe.
 	hiddenTopics observed.Value[[]string]
-	// hiddenPattern is the result of Kafka.HiddenPattern. It is only read if reliesOnMetadata is true.
-	hiddenPattern observed.Value[string]
+	// undescribableTopicPattern is the result of Kafka.HiddenPattern. Kafka is asked for it only if the method reliesOnMetadata
+	// returns true.
+	undescribableTopicPattern observed.Value[string]
 	// defaultBrokerConfig is the result of Kafka.DefaultConfig, which says which brokers the sluice CLI has demoted.
 	defaultBrokerConfig observed.Config
 	// isInScope reports whether a topic is in the scope of the operation.
@@ -51,23 +52,24 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Checking a change of replication factors needs only the partitions, not the brokers' logs.
 	if c.partitions, err = view.Current(); err != nil || g.Operation.Mode == placement.ChangeReplicas {
 		return c, err
 	}
-	c.registration = view.Registration.WithStopped(c.partitions,
+	c.brokerList = view.Registration.WithStopped(c.partitions,
 		slices.AppendSeq(slices.Clone(g.Operation.Brokers), maps.Keys(g.Operation.Disks))...)
 	var plannedTopics []string
 	for i := range g.Steps {
 		plannedTopics = append(plannedTopics, g.Steps[i].Topic)
 	}
 	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Expected: plannedTopics})
-	c.dirs, c.unlistedTopics, c.hiddenTopics = logs.Dirs, logs.Unlisted, logs.Hidden
+	c.dirs, c.topicsMissingFromMetadata, c.hiddenTopics = logs.Dirs, logs.Unlisted, logs.Hidden
 	if len(g.Steps) > 0 {
 		// After an error no broker counts as demoted, which makes the check stricter.
 		c.defaultBrokerConfig, _ = kafka.DefaultConfig(ctx)
 	}
 	if c.reliesOnMetadata(g.Operation) {
-		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
+		c.undescribableTopicPattern = observed.From(kafka.HiddenPattern(ctx))
 	}
 	return c, ctx.Err()
 }

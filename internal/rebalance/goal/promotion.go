@@ -12,6 +12,7 @@ import (
 // proposal.LeaderShare). Promoting a broker gives it back the leadership that a demotion has taken away. Each problem is
 // added to f.
 func (c *cluster) checkPromoted(f *findings, g Goal) {
+	// Brokers do not always report a cordon, so those that could not get replicas when the plan was made count as cordoned, too.
 	cordoned := brokerids.Union(c.cordonedBrokers(), g.PossiblyCordoned)
 	s := c.leaderSnapshot(cordoned, g.Demoted)
 	shares := proposal.LeaderShares(s, g.Operation, c.isInScope)
@@ -21,21 +22,22 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		ledPartitions := words.Count(replicas.leaderCount, "partition")
 		switch {
 		case !c.isRunning(id):
-			f.notMet(needsUser, "broker %d is down; start it", id)
+			f.notMet(needsManualFix, "broker %d is down; start it", id)
 		case replicas.lagging.count > 0:
-			f.notMet(needsUser, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
+			f.notMet(needsManualFix, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
 		case replicas.notElected.count > 0:
-			f.notMet(transient, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.describe("partition"))
+			f.notMet(mayResolveSoon, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.describe("partition"))
 		case slices.Contains(g.WithTrafficShare, id):
 			// The broker has its share of the traffic, so the number of partitions that it leads does not matter.
+		// The broker leads clearly fewer partitions than reordering replicas could give it now.
 		case share.FallsShortOf(share.Reachable):
-			f.notMet(transient, "broker %d leads %s, and its share is %d", id, ledPartitions, share.Reachable)
+			f.notMet(mayResolveSoon, "broker %d leads %s, and its share is %d", id, ledPartitions, share.Reachable)
 		case share.FallsShortOf(share.AfterReassignments):
-			f.notMet(needsMoves, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
+			f.notMet(needsWaitOrNewPlan, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
 		// The promotion had no effect at all, and cordons are the cause. If cordons only reduce the effect, the next case
 		// warns.
 		case !replicas.leadsReplicatedPartition && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
-			f.notMet(needsUser, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxListedItems))
+			f.notMet(needsManualFix, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxListedItems))
 		case share.FallsShortOf(share.WithoutCordons):
 			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, ledPartitions, share.WithoutCordons)
 		}
@@ -73,7 +75,7 @@ func (c *cluster) promotedReplicas(s *proposal.Snapshot, g Goal, id int32) (r pr
 // which broker can lead which partition.
 func (c *cluster) leaderSnapshot(cordoned, demoted []int32) *proposal.Snapshot {
 	s := &proposal.Snapshot{Partitions: make([]proposal.PartitionSnapshot, len(c.partitions))}
-	for _, b := range c.registration.Brokers {
+	for _, b := range c.brokerList.Brokers {
 		s.Brokers = append(s.Brokers, proposal.BrokerSnapshot{
 			ID: b.ID, Fenced: b.Fenced, Cordoned: slices.Contains(cordoned, b.ID), Demoted: slices.Contains(demoted, b.ID),
 		})

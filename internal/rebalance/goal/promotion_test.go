@@ -67,7 +67,7 @@ func afterDemotion(t *testing.T) world {
 	return w
 }
 
-func TestPromotedBrokerGetsItsShareOfLeadersEvenIfAnotherBrokerIsEmpty(t *testing.T) {
+func TestUndoingADemotionGivesTheBrokerItsShareOfLeaders(t *testing.T) {
 	for name, busy := range map[string][]float64{
 		"without traffic":        nil,
 		"equal traffic":          {60e3, 60e3, 60e3, 60e3},
@@ -85,11 +85,11 @@ func TestPromotedBrokerGetsItsShareOfLeadersEvenIfAnotherBrokerIsEmpty(t *testin
 	}
 }
 
-func TestBrokerPromotionGoalIsNotMetIfTheBrokerLeadsTooFewPartitions(t *testing.T) {
+func TestUndoingADemotionFailsIfTheBrokerLeadsTooFewPartitions(t *testing.T) {
 	afterDemotion(t).check(goal.Goal{Operation: promote(1)}, want{answer: goal.NotMet, why: "leads 2 partitions, and its share is 10", settling: true})
 }
 
-func TestBrokerPromotionGoalIsMetIfTheBrokerAlreadyLeadsOneVeryBusyPartition(t *testing.T) {
+func TestUndoingADemotionSucceedsIfTheBrokerHasEnoughLeaderTraffic(t *testing.T) {
 	w := newWorld(t)
 	w.create("hot", 1, gb, 1, 0)
 	w.create("others", 20, gb, 0, 1)
@@ -100,7 +100,7 @@ func TestBrokerPromotionGoalIsMetIfTheBrokerAlreadyLeadsOneVeryBusyPartition(t *
 	w.check(goal.Of(p), want{answer: goal.Met})
 }
 
-func TestBrokerPromotionGoalReportsLeaderChangesThatACordonedBrokerBlocks(t *testing.T) {
+func TestUndoingADemotionFailsIfEveryPartitionHasACordonedReplica(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 12, gb, 0, 2, 1)
 	w.Cordon(2, "*")
@@ -109,7 +109,7 @@ func TestBrokerPromotionGoalReportsLeaderChangesThatACordonedBrokerBlocks(t *tes
 	w.check(goal.Of(w.reorder(promote(1), nil, nil)), want{answer: goal.Met, warning: "1 partition instead of 4"})
 }
 
-func TestReassignmentBlocksADemotionOrPromotionOnlyIfItAffectsThatBroker(t *testing.T) {
+func TestDemotingOrPromotingABrokerIgnoresUnrelatedReassignments(t *testing.T) {
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{1}}
 	met := want{answer: goal.Met}
 	type ids = []int32
@@ -223,7 +223,7 @@ func (c *randomPromotion) mayBeBlocked() bool {
 var promotionSeeds = flag.Uint64("promotion-seeds", 500, "how many random clusters are promoted")
 
 // If the goal asked for more than a plan gives, the operator would repeat the promotion forever.
-func TestBrokerPromotionInRandomClustersSucceedsOrExplainsWhyNot(t *testing.T) {
+func TestUndoingADemotionInRandomClustersSucceedsOrExplainsWhyNot(t *testing.T) {
 	for seed := range *promotionSeeds {
 		for _, withTraffic := range []bool{false, true} {
 			c := newRandomPromotion(t, rand.New(rand.NewPCG(seed, 1)))
@@ -244,7 +244,7 @@ func TestBrokerPromotionInRandomClustersSucceedsOrExplainsWhyNot(t *testing.T) {
 }
 
 // A cordon in a broker's config file can be missing from its log directories, which are all that the check reads.
-func TestBrokerPromotionGoalIsMetWithAWarningIfACordonIsOnlyInTheBrokerConfig(t *testing.T) {
+func TestUndoingADemotionOnlyWarnsIfAnUnreportedCordonLimitsIt(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 12, gb, 0, 2, 1)
 	w.create("payments", 1, gb, 1, 0)

@@ -16,10 +16,10 @@ func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 		}
 	}
 	if onOtherBrokers.count > 0 {
-		f.notMet(transient, "other brokers than the chosen ones still hold replicas of %s", onOtherBrokers.describe("partition"))
+		f.notMet(mayResolveSoon, "other brokers than the chosen ones still hold replicas of %s", onOtherBrokers.describe("partition"))
 	}
-	if i := slices.IndexFunc(c.unlistedTopics, func(topic string) bool { return c.isInScope(topic) && c.mayBeHidden(topic) }); i >= 0 {
-		f.unknown(mayNeedUser, "topic %s is among the chosen ones, and Kafka does not show it; %s", c.unlistedTopics[i], grantDescribeAdvice)
+	if i := slices.IndexFunc(c.topicsMissingFromMetadata, func(topic string) bool { return c.isInScope(topic) && c.mayBeHidden(topic) }); i >= 0 {
+		f.unknown(mayNeedManualFix, "topic %s is among the chosen ones, and Kafka does not show it; %s", c.topicsMissingFromMetadata[i], grantDescribeAdvice)
 	}
 }
 
@@ -27,7 +27,7 @@ func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 // are excluded from the rebalance. location names the broker or the directory.
 func reportExcluded(f *findings, location string, excluded countWithExample) {
 	if excluded.count > 0 {
-		f.notMet(needsUser, "%s keeps %s of topics that are excluded from this rebalance; to empty it, include them", location, excluded.describe("replica"))
+		f.notMet(needsManualFix, "%s keeps %s of topics that are excluded from this rebalance; to empty it, include them", location, excluded.describe("replica"))
 	}
 }
 

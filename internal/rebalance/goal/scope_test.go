@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-func TestGoalCheckRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T) {
+func TestVerificationRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T) {
 	const keeps = "keeps 1 replica (payments-0) of topics that are excluded"
 	scoped := func(g goal.Goal) goal.Goal {
 		g.Operation.Scope.Topics = []string{"orders.*"}

@@ -9,7 +9,8 @@ import (
 )
 
 // This file checks whether brokers hold a fair part of the data after a rebalance. A broker's share is the number of
-// replicas, and of bytes, that it would hold in a balanced cluster.
+// replicas, and of bytes, that it would hold in a balanced cluster. Each problem is recorded together with what it takes for
+// the problem to go away.
 
 const (
 	// minShareRatio is the fraction of its share that an added broker has to hold to count as filled. Plans give it far more
@@ -23,25 +24,26 @@ const (
 func (c *cluster) checkBrokersFilled(f *findings, g Goal) {
 	shares := c.shares(g)
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(g.Operation.Brokers))) {
-		_, registered := c.registration.Broker(id)
+		_, registered := c.brokerList.Broker(id)
+		// A broker that is not running needs a new plan, because starting it does not fill it.
 		switch {
 		case !registered:
-			f.notMet(needsMoves, "broker %d is not registered; start it", id)
+			f.notMet(needsWaitOrNewPlan, "broker %d is not registered; start it", id)
 		case !c.isRunning(id):
-			f.notMet(needsMoves, "broker %d is down; start it", id)
+			f.notMet(needsWaitOrNewPlan, "broker %d is down; start it", id)
 		case !c.dirs[id].Known():
-			f.unknown(mayNeedUser, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+			f.unknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
 		case !c.acceptsReplicas(id, g):
-			f.notMet(needsMoves, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
+			f.notMet(needsWaitOrNewPlan, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
 		case shares[id].describeDeficit() != "":
-			f.notMet(needsMoves, "broker %d holds %s", id, shares[id].describeDeficit())
+			f.notMet(needsWaitOrNewPlan, "broker %d holds %s", id, shares[id].describeDeficit())
 		}
 	}
 }
 
 func (c *cluster) warnAboutImbalance(f *findings, g Goal) {
 	shares := c.shares(g)
-	for _, b := range c.registration.Brokers {
+	for _, b := range c.brokerList.Brokers {
 		if c.acceptsReplicas(b.ID, g) && shares[b.ID].describeDeficit() != "" {
 			f.warn("broker %d holds %s", b.ID, shares[b.ID].describeDeficit())
 		}
@@ -90,7 +92,7 @@ func (c *cluster) shares(g Goal) map[int32]replicaShare {
 	held, byFactor, largestPartitionBytes := c.loads(g)
 	var brokers []observed.Broker
 	brokersInRack := map[string]float64{}
-	for _, b := range c.registration.Brokers {
+	for _, b := range c.brokerList.Brokers {
 		if c.acceptsReplicas(b.ID, g) || held[b.ID].replicas > 0 {
 			brokers = append(brokers, b)
 			brokersInRack[b.Rack]++

@@ -102,7 +102,7 @@ func TestAddBrokersGoalRequiresAFairShareOfReplicas(t *testing.T) {
 
 // Each of three racks has one replica of every partition, so six brokers in one rack share what one
 // broker holds in the others.
-func TestAddedBrokerNeedsFewerReplicasInARackWithManyBrokers(t *testing.T) {
+func TestAddedBrokerIsExpectedToHoldLessIfItsRackHasMoreBrokers(t *testing.T) {
 	for name, c := range map[string]struct {
 		racks string
 		want  want

@@ -10,7 +10,8 @@ import (
 )
 
 // This file checks that Kafka has carried out the steps of a plan. A step is the planned change of one partition, from the
-// assignment From to the assignment To. Each deviation is recorded as a finding.
+// assignment From to the assignment To. Each deviation is recorded as a finding, together with what it takes for the finding to
+// go away. A topic is hidden if Sluice's Kafka user may not describe it.
 
 // isReassignedByOthers reports whether somebody else is moving a partition, or has moved it to other brokers. It can tell
 // that only for a step that just reorders replicas, and is false for all other steps.
@@ -80,16 +81,16 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 // topics that Sluice's Kafka user may not be allowed to describe.
 func reportUnfinishedSteps(f *findings, hidden, reassigning, notAsPlanned, unknownLogDirs countWithExample) {
 	if reassigning.count > 0 {
-		f.notMet(needsMoves, "a reassignment is still in flight for %s", reassigning.describe("partition"))
+		f.notMet(needsWaitOrNewPlan, "a reassignment is still in flight for %s", reassigning.describe("partition"))
 	}
 	if notAsPlanned.count > 0 {
-		f.notMet(transient, "the plan does not show for %s", notAsPlanned.describe("partition"))
+		f.notMet(mayResolveSoon, "the plan does not show for %s", notAsPlanned.describe("partition"))
 	}
 	if hidden.count > 0 {
-		f.unknown(mayNeedUser, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribeAdvice)
+		f.unknown(mayNeedManualFix, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribeAdvice)
 	}
 	if unknownLogDirs.count > 0 {
-		f.unknown(transient, "the log directories of %s are not known, because a broker does not answer", unknownLogDirs.describe("partition"))
+		f.unknown(mayResolveSoon, "the log directories of %s are not known, because a broker does not answer", unknownLogDirs.describe("partition"))
 	}
 }
 
@@ -97,7 +98,7 @@ func reportNotElected(f *findings, notElected countWithExample, g Goal) {
 	switch {
 	case notElected.count == 0:
 	case g.Operation.Mode.OnlyReorders():
-		f.notMet(transient, "the planned leader does not lead %s; it has to run and be in sync", notElected.describe("partition"))
+		f.notMet(mayResolveSoon, "the planned leader does not lead %s; it has to run and be in sync", notElected.describe("partition"))
 	default:
 		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", notElected.describe("partition"))
 	}
@@ -128,7 +129,8 @@ func (c *cluster) matchesStep(s *proposal.Step, p *observed.Partition) bool {
 func (c *cluster) isInPlannedDirs(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool {
 		dirs, _ := c.dirs[id].Get()
-		_, dirIndex := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)
+		const future = false // the current log, not the unfinished copy of a move
+		_, dirIndex := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, future)
 		return changesLogDir(s, id) && (dirIndex < 0 || dirs[dirIndex].Path != s.LogDirs[id])
 	})
 }

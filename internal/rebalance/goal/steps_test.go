@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-func TestGoalIsMetOnlyIfKafkaShowsEveryPlannedReassignmentAndElection(t *testing.T) {
+func TestRebalanceSucceedsOnlyIfEveryReassignmentAndElectionIsComplete(t *testing.T) {
 	var (
 		move     = proposal.Step{From: []int32{0, 3}, To: []int32{0, 1}}
 		reorder  = proposal.Step{From: []int32{0, 3}, To: []int32{3, 0}}
@@ -72,7 +72,7 @@ func TestGoalIsMetOnlyIfKafkaShowsEveryPlannedReassignmentAndElection(t *testing
 }
 
 // Cruise Control lists its moves by the names of topics.
-func TestPlannedReassignmentWithoutATopicIDIsCheckedByTopicName(t *testing.T) {
+func TestVerificationFindsATopicByNameIfThePlanHasNoTopicID(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 0)
 	g := goal.Goal{Operation: placement.Operation{Mode: placement.Full}, Steps: []proposal.Step{{Topic: "orders", From: []int32{0}, To: []int32{1}}}}
@@ -88,7 +88,7 @@ func TestFullRebalanceGoalIsMetWithAWarningIfABrokerStaysEmpty(t *testing.T) {
 	w.check(g, want{answer: goal.Met})
 }
 
-func TestDiskThatStaysFullFailsOnlyARebalanceMeantToFreeDiskSpace(t *testing.T) {
+func TestRebalanceFailsOnAFullDiskOnlyIfItWasMeantToFreeSpace(t *testing.T) {
 	w := newWorld(t)
 	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.Relieve}, Unmet: []placement.Unmet{{Broker: 2, Why: "no other disk has room"}}}
 	w.check(goal.Of(p), want{answer: goal.NotMet, why: "broker 2: no other disk has room"})

@@ -22,8 +22,8 @@ const (
 // Verdict is an Answer with its reasons.
 type Verdict struct {
 	Answer Answer
-	// Why says what is unmet or unknown, with the remedy if another plan would not help. It is empty if the goal is
-	// met.
+	// Why says what is unmet or unknown, and is empty if the goal is met. For problems that no plan can solve, it also says
+	// what the user has to do.
 	Why string
 	// Obstacles are the parts of Why that no plan can change, such as a topic that Sluice's Kafka user may not describe.
 	Obstacles []string
@@ -57,18 +57,18 @@ func (w *Watch) Final(v Verdict, now time.Time) bool {
 	return true
 }
 
-// persistence says what it takes for a finding to go away. A finding is one reason why a goal is not met or not known.
-type persistence int
+// remedy says what it takes for a finding to go away. A finding is one reason why a goal is not met or not known.
+type remedy int
 
 const (
-	// transient findings go away within seconds if their only cause is a broker with stale metadata.
-	transient persistence = iota
-	// needsMoves findings stay until a reassignment ends or another plan is executed.
-	needsMoves
-	// needsUser findings stay until somebody fixes their cause. No plan can do that.
-	needsUser
-	// mayNeedUser findings may be transient. If they stay, somebody has to fix their cause.
-	mayNeedUser
+	// mayResolveSoon findings go away within seconds if their only cause is a broker with stale metadata.
+	mayResolveSoon remedy = iota
+	// needsWaitOrNewPlan findings stay until a reassignment ends or another plan is executed.
+	needsWaitOrNewPlan
+	// needsManualFix findings stay until somebody fixes their cause. No plan can do that.
+	needsManualFix
+	// mayNeedManualFix findings may be transient. If they stay, somebody has to fix their cause.
+	mayNeedManualFix
 )
 
 // findings collects the reasons why a goal is not met, or cannot be verified.
@@ -78,18 +78,18 @@ type findings struct {
 	hasLastingFinding bool
 }
 
-func (f *findings) notMet(kind persistence, format string, args ...any) {
-	f.unmet = append(f.unmet, f.recordPersistence(kind, fmt.Sprintf(format, args...)))
+func (f *findings) notMet(kind remedy, format string, args ...any) {
+	f.unmet = append(f.unmet, f.recordRemedy(kind, fmt.Sprintf(format, args...)))
 }
 
-func (f *findings) unknown(kind persistence, format string, args ...any) {
-	f.unverified = append(f.unverified, f.recordPersistence(kind, fmt.Sprintf(format, args...)))
+func (f *findings) unknown(kind remedy, format string, args ...any) {
+	f.unverified = append(f.unverified, f.recordRemedy(kind, fmt.Sprintf(format, args...)))
 }
 
-// recordPersistence updates hasLastingFinding and obstacles for a new finding, and returns the finding's text unchanged.
-func (f *findings) recordPersistence(kind persistence, text string) string {
-	f.hasLastingFinding = f.hasLastingFinding || kind == needsMoves || kind == needsUser
-	if kind == needsUser || kind == mayNeedUser {
+// recordRemedy updates hasLastingFinding and obstacles for a new finding, and returns the finding's text unchanged.
+func (f *findings) recordRemedy(kind remedy, text string) string {
+	f.hasLastingFinding = f.hasLastingFinding || kind == needsWaitOrNewPlan || kind == needsManualFix
+	if kind == needsManualFix || kind == mayNeedManualFix {
 		f.obstacles = append(f.obstacles, text)
 	}
 	return text

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestCheckingAGoalWithoutARebalanceModeReturnsUnknown(t *testing.T) {
+func TestVerificationReturnsUnknownIfTheRebalanceHasNoMode(t *testing.T) {
 	newWorld(t).check(goal.Goal{}, want{answer: goal.Unknown, why: "has no goal that can be checked"})
 }
 
@@ -34,7 +34,7 @@ func TestBrokerRemovalGoalIsNotMetIfOneBrokerHasReplicasAndAnotherDoesNotAnswer(
 	w.check(removal(0, 3), want{answer: goal.NotMet, why: "broker 3 does not say", obstacle: true})
 }
 
-func TestUnmetGoalListsProblemsThatTheUserMustFixFirst(t *testing.T) {
+func TestFailureMessageBeginsWithProblemsThatNeedAManualFix(t *testing.T) {
 	w := worldOf(t)
 	brokers := []int32{0, 1, 2, 3, 4, 5, 6, 7}
 	for _, id := range brokers {
@@ -49,7 +49,7 @@ func TestUnmetGoalListsProblemsThatTheUserMustFixFirst(t *testing.T) {
 	}
 }
 
-func TestGoalCheckIsRepeatedUntilATimeoutWhileItsResultMayStillChange(t *testing.T) {
+func TestVerificationIsRetriedForALimitedTimeIfTheResultMayChange(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
 	var watch goal.Watch
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)

@@ -12,7 +12,7 @@ import (
 )
 
 // ChangeReplicas requests new replication factors for topics. It observes the cluster once for all topics, and records the
-// changes that are possible. It does not change any replicas itself; later calls of Engine.Turn do that.
+// changes that are possible. It does not change any replicas itself; Engine.Turn does that, one iteration per call.
 //
 // A topic that already has its factor, or is already being changed to it, needs no planning, so the brokers' disks are not
 // read for it. The result has an entry for every topic. The error is set only if the call failed for all topics.
@@ -24,7 +24,7 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	if err := e.resumeStoredBatch(ctx); err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
-	c := changeCall{factors: factors, topics: map[string]observed.Topic{},
+	c := changeReplicasCall{factors: factors, topics: map[string]observed.Topic{},
 		changingPartitions: map[string]int{}, results: map[string]Started{}}
 	for name := range factors {
 		if observation, exists := topics[name]; exists {
@@ -40,7 +40,7 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	}
 	for name := range c.topics {
 		if _, failed := c.results[name]; !failed {
-			c.results[name] = c.topicResult(name, e.engineNameOr(apiv1.EngineBuiltin))
+			c.results[name] = c.topicResult(name, e.backendOr(apiv1.EngineBuiltin))
 		}
 	}
 	return c.results, nil
@@ -48,7 +48,7 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 
 // addTopic adds a topic to a call of ChangeReplicas, and marks its partitions for planning. It does not mark them if the topic
 // could not be read, or if the same change is already in progress or has just failed.
-func (e *Engine) addTopic(c *changeCall, name string, observation observed.Value[observed.Topic]) {
+func (e *Engine) addTopic(c *changeReplicasCall, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
 		c.failTopic(name, observation.Err())
@@ -64,17 +64,17 @@ func (e *Engine) addTopic(c *changeCall, name string, observation observed.Value
 
 // acceptRequests records a request in e.requests for each topic that can be changed. Unless the cluster uses Cruise Control,
 // it makes a trial plan to find those topics. That plan is discarded; Engine.Turn plans again when it executes the requests.
-func (e *Engine) acceptRequests(ctx context.Context, c *changeCall) error {
+func (e *Engine) acceptRequests(ctx context.Context, c *changeReplicasCall) error {
 	observed.SortPartitions(c.partitionsToPlan)
 	input, err := e.readPlanInput(ctx, topicSubset{e.kafka, c.partitionsToPlan})
 	if err != nil {
 		return err
 	}
-	if e.selectEngine(input.ClusterID, input.limits) {
+	if e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
 		e.enqueueForCruiseControl(c, input)
 		return nil
 	}
-	result := planFactors(ctx, input.Snapshot, c.factorsToPlan(), input.limits.DiskLimit)
+	result := planFactors(ctx, input.Snapshot, c.factorsToPlan(), input.settings.DiskLimit)
 	for _, l := range result.leftOut {
 		c.leaveOutPartition(l.Topic, l.Partition, l.Why)
 	}
@@ -92,10 +92,11 @@ func (e *Engine) acceptRequests(ctx context.Context, c *changeCall) error {
 			newRequests[s.Topic] = r
 		}
 		c.changingPartitions[s.Topic]++
+		// A request that has to remove replicas gets an empty replicaRemoval, in which Engine.Turn tracks that work.
 		if !onlyRemovesReplicas(s) {
 			r.addsReplicas = true
-		} else if r.removal == nil {
-			r.removal = newRemoval()
+		} else if r.replicaRemoval == nil {
+			r.replicaRemoval = newReplicaRemoval()
 		}
 	}
 	maps.Copy(e.requests, newRequests)
@@ -124,8 +125,8 @@ func (topicSubset) ThrottledReplicas(context.Context, []string) (map[string]obse
 
 var _ proposal.Kafka = topicSubset{}
 
-// changeCall is the state of one call of ChangeReplicas.
-type changeCall struct {
+// changeReplicasCall is the state of one call of ChangeReplicas.
+type changeReplicasCall struct {
 	factors map[string]int16
 	// topics holds the requested topics that could be read from Kafka.
 	topics map[string]observed.Topic
@@ -141,7 +142,7 @@ type changeCall struct {
 }
 
 // addPartitions adds all partitions of a topic to partitionsToPlan if at least one of them must change.
-func (c *changeCall) addPartitions(name string, topic observed.Topic) {
+func (c *changeReplicasCall) addPartitions(name string, topic observed.Topic) {
 	needsChange := false
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
@@ -161,7 +162,7 @@ func (c *changeCall) addPartitions(name string, topic observed.Topic) {
 }
 
 // factorsToPlan returns the requested replication factors of the topics in partitionsToPlan.
-func (c *changeCall) factorsToPlan() map[string]int16 {
+func (c *changeReplicasCall) factorsToPlan() map[string]int16 {
 	out := map[string]int16{}
 	for i := range c.partitionsToPlan {
 		out[c.partitionsToPlan[i].Topic] = c.factors[c.partitionsToPlan[i].Topic]

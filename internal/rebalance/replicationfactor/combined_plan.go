@@ -17,7 +17,7 @@ import (
 
 // This file plans the increases of replication factors that Sluice executes itself. All topics that need more replicas are
 // combined into one plan, with one step for each partition. When more topics are requested, a new plan replaces the running
-// plan, e.builtinPlan. A request is the desired replication factor of one topic.
+// plan, e.runningPlan. A request is the desired replication factor of one topic.
 
 // maxStoredPlanBytes is the size limit for a stored plan. The operator stores the plan in a ConfigMap, which can hold 1 MiB.
 const maxStoredPlanBytes = 900 << 10
@@ -27,24 +27,25 @@ const maxStoredPlanBytes = 900 << 10
 // metadata, and a new step might copy the replica to another broker.
 func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 	input, err := e.readPlanInput(ctx, e.kafka)
-	if err != nil || e.selectEngine(input.ClusterID, input.limits) {
+	// If the cluster has switched to Cruise Control, Sluice needs no plan of its own.
+	if err != nil || e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
 		return err
 	}
 	snapshot := input.Snapshot
-	limits := input.limits
+	settings := input.settings
 	newPlan := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
-		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
+		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: settings.DiskLimit},
 	}
 	factorsToPlan, plannedChanges := e.desiredFactors(snapshot)
 	for topic, id := range plannedChanges {
 		newPlan.Operation.Factors[topic] = id.factor
 	}
-	if e.builtinPlan != nil {
-		newPlan.Throttles = e.builtinPlan.originalThrottles()
-		newPlan.Steps = e.builtinPlan.remainingSteps(snapshot, plannedChanges)
+	if e.runningPlan != nil {
+		newPlan.Throttles = e.runningPlan.originalThrottles()
+		newPlan.Steps = e.runningPlan.remainingSteps(snapshot, plannedChanges)
 	}
-	result := planFactors(ctx, snapshot, factorsToPlan, limits.DiskLimit)
+	result := planFactors(ctx, snapshot, factorsToPlan, settings.DiskLimit)
 	if err := e.confirmCopies(ctx, snapshot, &result); err != nil {
 		return err
 	}
@@ -53,11 +54,11 @@ func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(newPlan.Steps) > 0 || e.builtinPlan != nil {
+	if len(newPlan.Steps) > 0 || e.runningPlan != nil {
 		if err := e.opts.Store.Save(ctx, data); err != nil {
 			return fmt.Errorf("store the plan: %w", err)
 		}
-		e.builtinPlan = e.newRunningPlan(newPlan)
+		e.runningPlan = e.newRunningPlan(newPlan)
 	}
 	e.markPlannedRequests(newPlan, result)
 	return nil
@@ -71,7 +72,7 @@ func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 	if len(result.steps) == 0 {
 		return ctx.Err()
 	}
-	check, err := e.recheck(ctx, snapshot)
+	check, err := e.readClusterAgain(ctx, snapshot)
 	if err != nil {
 		return err
 	}
@@ -101,9 +102,9 @@ func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (factorsToPlan map[
 		switch {
 		case topicIDs[topic] != r.topicID:
 			delete(e.requests, topic)
-		case !r.needsCopies(e.opts.Clock.Now()):
+		case !r.needsNewReplicas(e.opts.Clock.Now()):
 			r.isPlanned = false
-		case r.isPlanned && !e.builtinPlan.isStuck:
+		case r.isPlanned && !e.runningPlan.isStuck:
 			plannedChanges[topic] = r.changeID
 		default:
 			factorsToPlan[topic] = r.factor
@@ -134,7 +135,7 @@ func (e *Engine) markPlannedRequests(p *proposal.Proposal, result factorsPlan) {
 		case result.topicErrors[topic] != nil:
 			r.end(result.topicErrors[topic].Error(), e.opts.Clock.Now())
 		default:
-			r.endCopies(describeReasons(leftOutReasons[topic]), e.opts.Clock.Now())
+			r.endAddingReplicas(describeReasons(leftOutReasons[topic]), e.opts.Clock.Now())
 		}
 	}
 }

@@ -18,8 +18,8 @@ import (
 
 // This file has Engine.Turn, which the owner of the Engine calls repeatedly to take the changes of replication factors a
 // little further. A request is the desired replication factor of one topic, and is open until it has ended or expired. Many
-// requests are executed together as a batch, either by Sluice itself (the builtin engine) or by Cruise Control. The Engine
-// works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
+// requests are executed together as a batch, by one of two backends: Sluice itself (the builtin engine) or Cruise Control. The
+// Engine works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
 
 const (
 	// replanInterval is how long new requests wait before the running plan is replaced to include them. Each new plan gets
@@ -51,13 +51,13 @@ func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 		return delay, nil
 	}
 	if other, ok := e.opts.Locks.Lock(clusterID, e.lockHolder()); !ok {
-		e.setWaitMessage(other.Busy().Error())
+		e.setWaitMessage(other.Busy().Error()) // the message names the holder of the lock
 		return busyRetryInterval, nil
 	}
-	e.stopAbandoned = false
+	e.stopTimedOut = false
 	nextDelay, err := e.advance(ctx, clusterID, stop)
 	if e.isIdle() {
-		e.driver.EndPlan()
+		e.moveRun.EndPlan()
 	}
 	e.unlockIfDone(clusterID)
 	if err != nil {
@@ -76,7 +76,7 @@ func (e *Engine) reportStalled() {
 	}
 }
 
-func (e *Engine) isIdle() bool { return e.builtinPlan == nil && e.cruiseControlBatch == nil }
+func (e *Engine) isIdle() bool { return e.runningPlan == nil && e.cruiseControlBatch == nil }
 
 // runningPlan is a batch that the builtin engine is executing. Each step of its proposal changes one partition.
 type runningPlan struct {
@@ -107,12 +107,12 @@ func (e *Engine) nextDueRequest(now time.Time) (clusterID string, delay time.Dur
 	for _, r := range e.requests {
 		switch {
 		case !r.isOpen(now):
-		case e.engineName == apiv1.EngineCruiseControl:
+		case e.backend == apiv1.EngineCruiseControl:
 			dueTimes = append(dueTimes, now)
-		case r.removal == nil:
+		case r.replicaRemoval == nil:
 			dueTimes = append(dueTimes, r.retryAt)
 		default:
-			dueTimes = append(dueTimes, r.removal.dueAt)
+			dueTimes = append(dueTimes, r.replicaRemoval.dueAt)
 			if r.addsReplicas {
 				dueTimes = append(dueTimes, r.retryAt)
 			}
@@ -133,16 +133,18 @@ func (e *Engine) setWaitMessage(why string) {
 
 // advance does the work of one call of Turn. The caller holds the cluster's lock for moving replicas.
 func (e *Engine) advance(ctx context.Context, clusterID string, stop bool) (time.Duration, error) {
-	e.refreshLimits(ctx)
+	e.refreshSettings(ctx)
+	// A rebalance that only changes leaders may hold the lock at the same time. This waits until no other holder is between
+	// reading partitions and reassigning them, so that neither overwrites the other's assignments.
 	endTurn, err := e.opts.Locks.BeginTurn(ctx, clusterID)
 	if err != nil {
 		return 0, err
 	}
 	defer endTurn()
 	_, isInterrupted := e.opts.Locks.InterruptedBy(clusterID, e.lockHolder().Name)
-	stop = stop || isInterrupted || e.limits.Paused != ""
+	stop = stop || isInterrupted || e.settings.Paused != ""
 	if e.isIdle() && stop {
-		e.setWaitMessage(e.limits.Paused)
+		e.setWaitMessage(e.settings.Paused)
 		return busyRetryInterval, nil
 	}
 	if !stop && !e.usesCruiseControl() {
@@ -151,7 +153,7 @@ func (e *Engine) advance(ctx context.Context, clusterID string, stop bool) (time
 		}
 	}
 	switch {
-	case e.builtinPlan != nil:
+	case e.runningPlan != nil:
 		// The builtin plan has to end before Cruise Control takes over.
 		return e.advanceBuiltin(ctx, stop || e.usesCruiseControl())
 	case e.usesCruiseControl():
@@ -175,13 +177,14 @@ func (e *Engine) removeAndPlan(ctx context.Context) error {
 	return e.makeCombinedPlan(ctx)
 }
 
-func (e *Engine) usesCruiseControl() bool { return e.engineNameOr("") == apiv1.EngineCruiseControl }
+// usesCruiseControl reports whether Cruise Control is the backend. It is false as long as no backend has been selected.
+func (e *Engine) usesCruiseControl() bool { return e.backendOr("") == apiv1.EngineCruiseControl }
 
 // advanceBuiltin lets the executor continue or stop the running plan, and cleans up if the plan has ended.
 func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
-	result := e.driveEngine(ctx, stop,
+	result := e.callBackend(ctx, stop,
 		moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
-			p, err := e.builtinPlan.executor.Turn(ctx, settings)
+			p, err := e.runningPlan.executor.Turn(ctx, settings)
 			// The executor reports the plan as out of date if a tenth of its steps no longer apply, for example because a topic
 			// was deleted. That would stop the plan and cancel the copies of all topics. Clear the flag, and let the next plan
 			// drop the obsolete steps instead.
@@ -207,11 +210,11 @@ func (e *Engine) needsNewPlan(now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for topic, r := range e.requests {
-		if e.builtinPlan == nil && r.needsCopies(now) || e.builtinPlan != nil && e.builtinPlan.isOutdatedBy(topic, r, now) {
+		if e.runningPlan == nil && r.needsNewReplicas(now) || e.runningPlan != nil && e.runningPlan.isOutdatedBy(topic, r, now) {
 			return true
 		}
 	}
-	return e.builtinPlan != nil && e.builtinPlan.isStuck && now.Sub(e.builtinPlan.plannedAt) >= replanInterval
+	return e.runningPlan != nil && e.runningPlan.isStuck && now.Sub(e.runningPlan.plannedAt) >= replanInterval
 }
 
 // isOutdatedBy reports whether the running plan has to be replaced because of a request. There are three cases:
@@ -223,13 +226,13 @@ func (r *runningPlan) isOutdatedBy(topic string, request *request, now time.Time
 		return request.endedAt.IsZero() && !request.isOpen(now)
 	}
 	_, topicIsInPlan := r.proposal.Operation.Factors[topic]
-	return request.isOpen(now) && (topicIsInPlan || request.needsCopies(now) && now.Sub(r.plannedAt) >= replanInterval)
+	return request.isOpen(now) && (topicIsInPlan || request.needsNewReplicas(now) && now.Sub(r.plannedAt) >= replanInterval)
 }
 
 // recordProgress saves the executor's progress for PollReplicas and Turn: what each topic waits for, and whether copies are
 // stuck.
 func (e *Engine) recordProgress(p executor.Progress) {
-	e.builtinPlan.isStuck = p.InFlight == 0 && len(p.Waits) > 0
+	e.runningPlan.isStuck = p.InFlight == 0 && len(p.Waits) > 0
 	e.stalledCopies = p.Stalled
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -245,17 +248,17 @@ func (e *Engine) endPlan(p executor.Progress) {
 	now := e.opts.Clock.Now()
 	e.waitMessage = ""
 	e.topicWaits = nil
-	e.builtinPlan = nil
+	e.runningPlan = nil
 	retryAt := now
 	if p.State == executor.Failed {
-		retryAt = now.Add(e.driver.Postpone())
+		retryAt = now.Add(e.moveRun.Postpone())
 	}
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range e.requests {
 		switch {
 		case !r.isPlanned || !r.endedAt.IsZero():
 		case p.State == executor.Done:
-			r.endCopies(r.leftOutReason, now)
+			r.endAddingReplicas(r.leftOutReason, now)
 		case p.State == executor.Failed:
 			r.failure = failure
 			r.retryAt = retryAt
@@ -264,21 +267,22 @@ func (e *Engine) endPlan(p executor.Progress) {
 	}
 }
 
-// driveEngine calls the builtin engine or Cruise Control once, and reports throttles or reassignments that a batch leaves
+// callBackend calls the builtin engine or Cruise Control once, and reports throttles or reassignments that a batch leaves
 // behind. Unlike a rebalance, it does not call moves.Run.Verify at the end, because PollReplicas checks the result of each
 // topic separately.
-func (e *Engine) driveEngine(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
-	result := e.driver.Move(ctx, engine,
-		executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
-	e.stopAbandoned = result.State == moves.Abandoned
-	if leftovers := result.LeftBehind(); leftovers != "" && (e.isIdle() || e.stopAbandoned && !e.abandonmentReported) {
+func (e *Engine) callBackend(ctx context.Context, stop bool, backend moves.Engine) moves.Result {
+	// The executor needs only the IDs of the cordoned brokers, not why each is cordoned.
+	result := e.moveRun.Move(ctx, backend,
+		executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.settings.Cordons), Demoted: e.settings.Demoted})
+	e.stopTimedOut = result.State == moves.Abandoned
+	if leftovers := result.LeftBehind(); leftovers != "" && (e.isIdle() || e.stopTimedOut && !e.stopTimeoutReported) {
 		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind",
 			"cluster", e.opts.Name, "warning", leftovers)
 		if e.opts.LeftBehind != nil {
 			e.opts.LeftBehind(ctx, leftovers)
 		}
 	}
-	e.abandonmentReported = e.stopAbandoned
+	e.stopTimeoutReported = e.stopTimedOut
 	return result
 }
 

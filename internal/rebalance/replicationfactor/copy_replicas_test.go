@@ -147,7 +147,7 @@ func never() error { return nil }
 
 // Killed at every write in turn, or with its answer lost, another process goes on as if
 // nothing had happened; what somebody else had throttled is as it was.
-func TestFactorChangeResumesAfterACrashAtAnyWrite(t *testing.T) {
+func TestChangingReplicationFactorsResumesIfSluiceCrashesDuringAnyWriteToKafka(t *testing.T) {
 	t.Parallel()
 	e, before := changes(t)
 	start := e.kafka.Writes()
@@ -258,7 +258,7 @@ func withOtherID(t *testing.T, data []byte) []byte {
 	return data
 }
 
-func TestFactorChangeRemovesThrottlesAndUnlocksWhenTheClusterIsNoLongerManaged(t *testing.T) {
+func TestThrottlesAreRemovedWhenSluiceStopsManagingTheCluster(t *testing.T) {
 	e, before := changes(t)
 	e.begin("a", 3)
 	e.turns(4)
@@ -278,7 +278,7 @@ func TestFactorChangeRemovesThrottlesAndUnlocksWhenTheClusterIsNoLongerManaged(t
 	}
 }
 
-func TestFactorChangeReleasesTheClusterLockIfItsStateCannotBeStored(t *testing.T) {
+func TestAddingReplicasDoesNotBlockARebalanceIfThePlanCannotBeStored(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)
@@ -295,7 +295,7 @@ func TestFactorChangeReleasesTheClusterLockIfItsStateCannotBeStored(t *testing.T
 }
 
 // What somebody asks for no more is not begun; what is in flight ends.
-func TestWaitingFactorChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
+func TestQueuedChangeIsDroppedIfNobodyPollsItsProgress(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0})
 	e.locks.Acquire(e.clusterID(), aRebalance)
@@ -307,7 +307,7 @@ func TestWaitingFactorChangeThatIsNoLongerRequestedIsNotStarted(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Unknown)
 }
 
-func TestSecondFactorChangeOfATopicReplacesAFirstThatHasNotStarted(t *testing.T) {
+func TestLatestReplicationFactorWinsIfTheEarlierChangeHasNotStarted(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.topic("large", 300*gb, []int32{0})
@@ -382,7 +382,7 @@ func TestFactorChangeSkipsAndReportsPartitionsOnACordonedBroker(t *testing.T) {
 	e.wantProgress("t", session, replicationfactor.Done)
 }
 
-func TestCordonedDownOrFullBrokersGetNoReplicasAndAreReported(t *testing.T) {
+func TestBrokerGetsNoReplicasIfItIsDownOrCordonedOrFull(t *testing.T) {
 	for name, tc := range map[string]struct {
 		set  func(*engine)
 		want string
@@ -502,7 +502,7 @@ func (e *engine) wantLockWithin(limit time.Duration) {
 }
 
 // With eligible leader replicas none is in sync, and Kafka does not cancel the copy.
-func TestFactorChangeOfAnOfflinePartitionReleasesTheClusterLockForARebalance(t *testing.T) {
+func TestAddingReplicasDoesNotBlockARebalanceIfThePartitionIsOffline(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	e.begin("t", 2)
@@ -512,7 +512,7 @@ func TestFactorChangeOfAnOfflinePartitionReleasesTheClusterLockForARebalance(t *
 	e.wantLockWithin(20 * time.Minute)
 }
 
-func TestProgressOfEachTopicNamesItsOwnReasonForWaiting(t *testing.T) {
+func TestEveryWaitingTopicIsReportedWithAReason(t *testing.T) {
 	e := newEngine(t, 2)
 	for _, topic := range []string{"first", "second-1"} {
 		e.topic(topic, 100*gb, []int32{0})
@@ -594,7 +594,7 @@ func TestNewReplicaThatStopsFetchingIsReportedAsStalled(t *testing.T) {
 }
 
 // A topic's controller ends a change that no engine knows, if the numbers of replicas are right.
-func TestFactorIncreaseWaitsAfterAnOperatorRestartUntilTheNewReplicaIsInSync(t *testing.T) {
+func TestRestartedOperatorReportsSuccessOnlyWhenTheNewReplicaIsInSync(t *testing.T) {
 	e := newEngine(t, 2)
 	e.topic("t", gb, []int32{0})
 	session := e.begin("t", 2)

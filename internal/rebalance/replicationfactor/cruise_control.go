@@ -21,9 +21,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// If a cluster uses Cruise Control, the Engine has Cruise Control change its replication factors. The Engine keeps a request
-// for each topic that should change, which is open until it has ended or expired. It combines several requests into a batch,
-// which becomes one task of Cruise Control. Each call of Engine.Turn starts or polls that task.
+// If a cluster uses Cruise Control, the Engine delegates the changes of replication factors to Cruise Control. The Engine keeps
+// a request for each topic that should change, which is open until it has ended or expired. It combines several requests into a
+// batch, which becomes one task of Cruise Control. Each iteration of the Engine (a call of Engine.Turn) starts or polls that
+// task.
 
 const (
 	// maxTopicsPerBatch is the largest number of topics in one task of Cruise Control.
@@ -34,7 +35,7 @@ const (
 // that the batch survives a restart.
 type cruiseControlBatch struct {
 	ClusterID string
-	// At is the address of Cruise Control.
+	// At is the address of Cruise Control, not a time. The name is part of the stored JSON.
 	At        cruisecontrol.Location
 	ID        string
 	Factors   map[string]int16
@@ -58,6 +59,12 @@ func (batch *cruiseControlBatch) request() cruisecontrol.Request {
 	return cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: batch.Factors, RackAware: batch.RackAware}
 }
 
+// Values for the parameter begun of setCurrentBatch.
+const (
+	mayHaveBeenSent = true
+	notSentYet      = false
+)
+
 // setCurrentBatch makes batch the one that Engine.Turn works on. begun says whether Cruise Control may already have received
 // the batch. The caller holds e.mu.
 func (e *Engine) setCurrentBatch(batch *cruiseControlBatch, begun bool) {
@@ -65,12 +72,12 @@ func (e *Engine) setCurrentBatch(batch *cruiseControlBatch, begun bool) {
 		Kafka: e.kafka, Clock: e.opts.Clock, ID: batch.ID, Begun: begun}
 	batch.lastAnswerAt = e.opts.Clock.Now()
 	e.cruiseControlBatch = batch
-	e.engineName = apiv1.EngineCruiseControl
+	e.backend = apiv1.EngineCruiseControl
 }
 
 // enqueueForCruiseControl handles a call of ChangeReplicas. It records a request for each topic that Cruise Control can change
 // now, and fails the other topics. It needs no plan, because Cruise Control chooses the replicas to add and to remove.
-func (e *Engine) enqueueForCruiseControl(c *changeCall, input planInput) {
+func (e *Engine) enqueueForCruiseControl(c *changeReplicasCall, input planInput) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -80,10 +87,10 @@ func (e *Engine) enqueueForCruiseControl(c *changeCall, input planInput) {
 			c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
-		// Cruise Control does not use the field removal. It is set in case the cluster stops using Cruise Control while the
-		// request is open, so that Sluice has to remove the replicas itself.
+		// replicaRemoval tracks the replicas that Sluice removes itself. It is set in case the cluster stops using Cruise
+		// Control while the request is open.
 		e.requests[name] = &request{changeID: changeID{c.topics[name].ID, factor},
-			addsReplicas: needsMoreReplicas(c.topics[name], factor), removal: newRemoval(), requestedAt: now, polledAt: now}
+			addsReplicas: needsMoreReplicas(c.topics[name], factor), replicaRemoval: newReplicaRemoval(), requestedAt: now, polledAt: now}
 	}
 }
 
@@ -138,7 +145,8 @@ func (input planInput) describeKeptCordonedReplica(p *observed.Partition, factor
 
 // whyUnsafeForCruiseControl says why Cruise Control must not lower a topic's factor now, or returns "". Cruise Control chooses
 // which replicas stay, so every replica must be in the ISR.
-func (r *recheck) whyUnsafeForCruiseControl(name string, topic observed.Topic, factor int16) string {
+// It judges by r, which is the state of the cluster as read again just before the change.
+func (r *secondReading) whyUnsafeForCruiseControl(name string, topic observed.Topic, factor int16) string {
 	var reasons []partitionsReason
 	for i := range topic.Partitions {
 		if p := &topic.Partitions[i]; len(targetAssignment(p)) > int(factor) {
@@ -161,8 +169,8 @@ func (e *Engine) buildNextBatch(ctx context.Context) (*cruiseControlBatch, error
 	if err != nil {
 		return nil, err
 	}
-	batch := &cruiseControlBatch{ClusterID: input.ClusterID, At: input.limits.CruiseControl,
-		RackAware: input.limits.RackAware, Factors: map[string]int16{}}
+	batch := &cruiseControlBatch{ClusterID: input.ClusterID, At: input.settings.CruiseControl,
+		RackAware: input.settings.RackAware, Factors: map[string]int16{}}
 	names := e.topicsForNextBatch()
 	if batch.At.URL == "" || len(names) == 0 {
 		return batch, nil
@@ -171,7 +179,7 @@ func (e *Engine) buildNextBatch(ctx context.Context) (*cruiseControlBatch, error
 	if err != nil {
 		return nil, err
 	}
-	check, err := e.recheck(ctx, input.Snapshot)
+	check, err := e.readClusterAgain(ctx, input.Snapshot)
 	if err == nil {
 		e.addTopicsToBatch(batch, names, topics, input, check)
 	}
@@ -179,7 +187,7 @@ func (e *Engine) buildNextBatch(ctx context.Context) (*cruiseControlBatch, error
 }
 
 func (e *Engine) addTopicsToBatch(batch *cruiseControlBatch, names []string,
-	topics map[string]observed.Value[observed.Topic], input planInput, check *recheck) {
+	topics map[string]observed.Value[observed.Topic], input planInput, check *secondReading) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -208,7 +216,7 @@ func (e *Engine) addTopicsToBatch(batch *cruiseControlBatch, names []string,
 // are tried in halves until the topic that causes the failure is found.
 //
 // Topics that lose replicas never share a batch with topics that gain replicas. If the user takes back a removal, its whole
-// batch is stopped, which would cancel the copies of the other topics.
+// batch is stopped, which would also cancel the reassignments that are adding replicas to other topics.
 func (e *Engine) topicsForNextBatch() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -233,7 +241,7 @@ func (e *Engine) storeNextBatch(ctx context.Context) error {
 		return err
 	}
 	if len(batch.Factors) == 0 {
-		defer e.selectEngine(batch.ClusterID, Limits{CruiseControl: batch.At})
+		defer e.refreshUsesCruiseControl(batch.ClusterID, Limits{CruiseControl: batch.At})
 		return e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
 	if previous := e.cruiseControlBatch; previous != nil && previous.At == batch.At {
@@ -257,7 +265,7 @@ func (e *Engine) storeNextBatch(ctx context.Context) error {
 			batch.isWithdrawn = true
 		}
 	}
-	e.setCurrentBatch(batch, false)
+	e.setCurrentBatch(batch, notSentYet)
 	return nil
 }
 
@@ -311,6 +319,7 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 		return ccexecutor.Interval, nil
 	}
 	turn := func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
+		// Once the batch may have been sent, no second task must be started for it. That is unrelated to batch.isWithdrawn.
 		p, err := batch.execution.Turn(ctx,
 			ccexecutor.Order{Request: batch.request(), Stop: settings.Stop, Withdrawn: batch.execution.Begun})
 		if err != nil {
@@ -322,7 +331,7 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 		}
 		return p, err
 	}
-	result := e.driveEngine(ctx, stop || e.mustStopBatch(ctx, batch), moves.Engine{Turn: turn, IsCruiseControl: true})
+	result := e.callBackend(ctx, stop || e.mustStopBatch(ctx, batch), moves.Engine{Turn: turn, IsCruiseControl: true})
 	switch {
 	case result.Err != nil:
 		return e.handleBatchError(ctx, result.Err)
@@ -339,8 +348,8 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 // the change of one of its topics.
 func (e *Engine) mustStopBatch(ctx context.Context, batch *cruiseControlBatch) bool {
 	if batch.Adds {
-		limits, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
-		return len(limits.Cordons) > 0
+		settings, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
+		return len(settings.Cordons) > 0
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -365,8 +374,8 @@ func (e *Engine) handleBatchError(ctx context.Context, err error) (time.Duration
 	if e.opts.Clock.Since(e.cruiseControlBatch.lastAnswerAt) <= moves.UnansweredStopLimit {
 		return ccexecutor.Interval, nil
 	}
-	limits, err := e.opts.Limits(ctx)
-	if err == nil && limits.CruiseControl != e.cruiseControlBatch.At {
+	settings, err := e.opts.Limits(ctx)
+	if err == nil && settings.CruiseControl != e.cruiseControlBatch.At {
 		err = e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
 	return ccexecutor.Interval, err

@@ -29,7 +29,7 @@ func (e *engine) withCruiseControl() *stub.Server {
 	return balancer
 }
 
-func TestCruiseControlChangesTopicsInBatches(t *testing.T) {
+func TestTopicsAreSentToCruiseControlInBatches(t *testing.T) {
 	e := newEngine(t, 3)
 	balancer := e.withCruiseControl()
 	e.topic("a.b", gb, []int32{0}, []int32{1})
@@ -120,7 +120,7 @@ func TestCruiseControlAddsNoReplicasWhileABrokerIsCordoned(t *testing.T) {
 	}
 }
 
-func TestCordoningTheTargetBrokerStopsACruiseControlFactorIncrease(t *testing.T) {
+func TestCruiseControlIsStoppedIfTheTargetBrokerIsCordoned(t *testing.T) {
 	e := newEngine(t, 2)
 	e.withCruiseControl()
 	e.topic("t", 30*gb, []int32{0})
@@ -146,7 +146,7 @@ func TestWithdrawingAFactorDecreaseStopsCruiseControlFromRemovingReplicas(t *tes
 	e.wantFactor("mistake", 3)
 }
 
-func TestFactorDecreaseWithdrawnJustBeforeTheCruiseControlRequestRemovesNoReplica(t *testing.T) {
+func TestCruiseControlRemovesNoReplicaIfTheUserRevertsJustInTime(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("mistake", gb, []int32{0, 1, 2})
@@ -196,7 +196,7 @@ func TestCruiseControlFactorChangeSurvivesRestarts(t *testing.T) {
 	}
 }
 
-func TestCruiseControlFactorChangeStopsForARebalanceAndResumesAfterwards(t *testing.T) {
+func TestAddingReplicasWithCruiseControlIsSuspendedDuringARebalance(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("t", 30*gb, []int32{0})
@@ -277,7 +277,7 @@ func TestFactorChangeIsRefusedIfCruiseControlServesAnotherKafkaCluster(t *testin
 	}
 }
 
-func TestLowerFactorIsRefusedIfCruiseControlWouldKeepAReplicaOnACordonedBroker(t *testing.T) {
+func TestCruiseControlIsNotAskedIfTheTargetAssignmentWouldNameACordonedBroker(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()
 	e.topic("t", gb, []int32{0, 1, 2})

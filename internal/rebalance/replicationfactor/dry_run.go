@@ -32,7 +32,7 @@ func (e *Engine) verifyClusterByDryRun(ctx context.Context, batch *cruiseControl
 	if err != nil {
 		return err
 	}
-	limits, err := e.opts.Limits(ctx)
+	settings, err := e.opts.Limits(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,20 +44,20 @@ func (e *Engine) verifyClusterByDryRun(ctx context.Context, batch *cruiseControl
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(checkBrokerHosts(limits, result), checkBrokerIDs(registration, partitions, result)); err != nil {
+	if err := cmp.Or(checkBrokerHosts(settings, result), checkBrokerIDs(registration, partitions, result)); err != nil {
 		return fmt.Errorf("%w: %w", errOtherCluster, err)
 	}
 	batch.isClusterVerified = true
 	return nil
 }
 
-// checkBrokerHosts returns an error if the brokers' host names in the result of a dry run belong to a Kafka resource other
-// than limits.Namespace and limits.Name. It checks nothing for a cluster without a Kafka resource.
-func checkBrokerHosts(limits Limits, result cruisecontrol.Result) error {
-	if limits.Name == "" {
+// checkBrokerHosts returns an error if the brokers' host names in the result of a dry run belong to a Kafka resource other than
+// the one that the settings name. It checks nothing for a cluster without a Kafka resource.
+func checkBrokerHosts(settings Limits, result cruisecontrol.Result) error {
+	if settings.Name == "" {
 		return nil
 	}
-	return kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result)
+	return kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: settings.Namespace, Name: settings.Name}}, result)
 }
 
 // checkBrokerIDs returns an error if the broker IDs in the result of a dry run differ from those in Kafka. Only brokers with

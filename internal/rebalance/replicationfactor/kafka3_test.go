@@ -20,7 +20,7 @@ func onKafka3(t *testing.T, test func(e *engine)) {
 	}
 }
 
-func TestFactorIncreaseKeepsAReplicaOnABrokerMissingFromKafka3Metadata(t *testing.T) {
+func TestAddingReplicasKeepsTheReplicaOfAStoppedBrokerOnKafka3(t *testing.T) {
 	onKafka3(t, func(e *engine) {
 		e.topic("orders", gb, []int32{0, 2})
 		e.kafka.Kill(2)
@@ -35,7 +35,7 @@ func TestFactorIncreaseKeepsAReplicaOnABrokerMissingFromKafka3Metadata(t *testin
 	})
 }
 
-func TestFactorDecreaseDropsAReplicaOnABrokerMissingFromKafka3Metadata(t *testing.T) {
+func TestReplicaIsRemovedFromAStoppedBrokerOnKafka3(t *testing.T) {
 	onKafka3(t, func(e *engine) {
 		e.topic("orders", gb, []int32{2, 0, 1})
 		e.kafka.Kill(2)

@@ -15,7 +15,7 @@ import (
 type Limits struct {
 	// Namespace and Name identify the Kafka resource. They are empty if the cluster has no such resource.
 	Namespace, Name string
-	// Cordons are the brokers that take no new replicas.
+	// Cordons maps each broker that takes no new replicas to the reason, such as a cordon or a scale-down.
 	Cordons moves.Closed
 	// Demoted are the brokers that must not become preferred leaders.
 	Demoted map[int32]bool
@@ -30,44 +30,45 @@ type Limits struct {
 }
 
 // LimitsOf reads the Limits from policy, which holds a Kafka resource and its related resources.
-func LimitsOf(policy moves.Policy) (limits Limits, err error) {
+func LimitsOf(policy moves.Policy) (settings Limits, err error) {
 	k := policy.Kafka
-	limits = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
+	settings = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
 	blocker := policy.Blocker(moves.ReplicationFactor)
-	// The Kafka was changed to use a Cruise Control whose URL is unknown, and this Engine has not been replaced yet.
+	// The user has switched the Kafka resource to a Cruise Control whose URL is unknown. This Engine was created before that,
+	// and must not move replicas itself, because Cruise Control would undo the moves.
 	if blocker.Cause == moves.OtherEngine {
-		return limits, errors.New(blocker.Explain("no replica is moved"))
+		return settings, errors.New(blocker.Explain("no replica is moved"))
 	}
-	limits.Paused = blocker.Explain("no replica is moved")
-	if limits.DiskLimit, err = policy.DiskLimit(); err != nil {
-		return limits, err
+	settings.Paused = blocker.Explain("no replica is moved")
+	if settings.DiskLimit, err = policy.DiskLimit(); err != nil {
+		return settings, err
 	}
-	if limits.CruiseControl, err = policy.CruiseControl(); err != nil {
-		return limits, err
+	if settings.CruiseControl, err = policy.CruiseControl(); err != nil {
+		return settings, err
 	}
-	if limits.Demoted, err = policy.Demoted(); err != nil {
-		return limits, err
+	if settings.Demoted, err = policy.Demoted(); err != nil {
+		return settings, err
 	}
-	limits.Cordons, err = policy.Closed()
-	return limits, err
+	settings.Cordons, err = policy.Closed()
+	return settings, err
 }
 
-// limitsInterval is how often the limits are read while replicas are being copied.
-const limitsInterval = 10 * time.Second
+// settingsInterval is how often the settings are read while replicas are being copied.
+const settingsInterval = 10 * time.Second
 
-// refreshLimits updates e.limits for a call of Engine.Turn. If reading the limits fails, the previous limits stay in effect.
-// Paused is updated even then, because an invalid annotation on the Kafka resource must not keep a user from pausing the
-// copies.
-func (e *Engine) refreshLimits(ctx context.Context) {
-	if !e.isIdle() && e.opts.Clock.Since(e.limitsReadAt) < limitsInterval {
+// refreshSettings updates e.settings for one iteration of the Engine. If reading the settings fails, the previous settings stay
+// in effect. Paused is updated even then, because an invalid annotation on the Kafka resource must not keep a user from pausing
+// the copies.
+func (e *Engine) refreshSettings(ctx context.Context) {
+	if !e.isIdle() && e.opts.Clock.Since(e.settingsReadAt) < settingsInterval {
 		return
 	}
-	e.limitsReadAt = e.opts.Clock.Now()
-	switch limits, err := e.opts.Limits(ctx); {
+	e.settingsReadAt = e.opts.Clock.Now()
+	switch settings, err := e.opts.Limits(ctx); {
 	case err == nil:
-		e.limits = limits
-	case limits.Name != "": // The Kafka resource was read, so Paused is valid.
-		e.limits.Paused = limits.Paused
+		e.settings = settings
+	case settings.Name != "": // The Kafka resource was read, so Paused is valid.
+		e.settings.Paused = settings.Paused
 	}
 }
 
@@ -76,7 +77,7 @@ func (e *Engine) refreshLimits(ctx context.Context) {
 func addCordons(s *proposal.Snapshot, cordons moves.Closed) {
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		if c := cordons[b.ID]; c != moves.Open {
+		if c := cordons[b.ID]; c != moves.Open { // the zero value, Open, means that the broker may get replicas
 			b.Cordoned = true
 			b.Why, b.Remedy = c.Describe()
 		}

@@ -19,15 +19,16 @@ const (
 
 // unlockIfDone releases the lock at the end of Engine.Turn, unless replication factors are still being changed.
 //
-// There is one exception. If the Engine has given up stopping its changes because Kafka or Cruise Control did not answer, it
-// releases the lock anyway. The changes stay stored, and continue when the other operation is done.
+// There is one exception. An Engine that is interrupted tries to cancel its reassignments first. If that times out because
+// Kafka or Cruise Control does not answer, the Engine releases the lock anyway. The changes stay stored, and continue when the
+// other operation is done.
 func (e *Engine) unlockIfDone(clusterID string) {
-	if !e.isIdle() && !e.stopAbandoned {
+	if !e.isIdle() && !e.stopTimedOut {
 		return
 	}
 	if other, isInterrupted := e.opts.Locks.InterruptedBy(clusterID, e.lockHolder().Name); isInterrupted {
 		e.yieldLockUntil = e.opts.Clock.Now().Add(lockYieldDuration)
-		e.setWaitMessage(other.Busy().Error())
+		e.setWaitMessage(other.Busy().Error()) // the message names the operation that gets the lock
 	}
 	e.opts.Locks.Release(clusterID, e.lockHolder().Name)
 }

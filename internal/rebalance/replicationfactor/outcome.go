@@ -9,23 +9,24 @@ import (
 
 // topicResult returns what ChangeReplicas reports for a topic that could be read from Kafka. Normally that is the ID under
 // which the caller can poll the change, with a message about any partitions that cannot be changed. It is an error instead if
-// there are such partitions and no other partition is being changed.
-func (c *changeCall) topicResult(name, engine string) Started {
+// there are such partitions and no other partition is being changed. backend names who executes the change, the builtin engine
+// or Cruise Control, and becomes part of the ID.
+func (c *changeReplicasCall) topicResult(name, backend string) Started {
 	message := describeReasons(c.leftOutReasons[name])
 	if message == "" || c.changingPartitions[name] > 0 {
-		return Started{Session: changeID{topicID: c.topics[name].ID, factor: c.factors[name]}.encode(engine), Message: message}
+		return Started{Session: changeID{topicID: c.topics[name].ID, factor: c.factors[name]}.encode(backend), Message: message}
 	}
 	c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, message))
 	return c.results[name]
 }
 
 // failTopic records that a topic cannot be changed.
-func (c *changeCall) failTopic(topic string, err error) {
+func (c *changeReplicasCall) failTopic(topic string, err error) {
 	c.results[topic] = Started{Err: fmt.Errorf("change the replication factor of topic %q to %d: %w", topic, c.factors[topic], err)}
 }
 
 // leaveOutPartition records that a partition is not changed.
-func (c *changeCall) leaveOutPartition(topic string, partition int32, why string) {
+func (c *changeReplicasCall) leaveOutPartition(topic string, partition int32, why string) {
 	if c.leftOutReasons == nil {
 		c.leftOutReasons = map[string][]partitionsReason{}
 	}

@@ -24,12 +24,14 @@ func (e *Engine) PollReplicas(ctx context.Context, changeIDs map[string]string) 
 	}
 	out := make(map[string]Progress, len(changeIDs))
 	for name, encodedID := range changeIDs {
-		id, engine, isValid := parseChangeID(encodedID)
+		id, backend, isValid := parseChangeID(encodedID)
 		observation, exists := topics[name]
 		switch {
-		case !isValid || engine != e.engineNameOr(engine):
+		// The ID names its backend, the builtin engine or Cruise Control. The ID is rejected if the Engine uses the other
+		// backend, and accepted if the Engine has not selected one yet.
+		case !isValid || backend != e.backendOr(backend):
 			out[name] = Progress{State: Unknown,
-				Message: fmt.Sprintf("the session %q is not one of the %s engine", encodedID, e.engineNameOr(apiv1.EngineBuiltin))}
+				Message: fmt.Sprintf("the session %q is not one of the %s engine", encodedID, e.backendOr(apiv1.EngineBuiltin))}
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():
@@ -91,8 +93,8 @@ func (id changeID) isFactorReached(name string, topic observed.Topic) bool {
 // whyWaiting says why the change of a topic is waiting, or returns "" if no reason is known. The caller holds e.mu.
 func (e *Engine) whyWaiting(name string, r *request) string {
 	var removalWait, failure string
-	if r != nil && r.removal != nil {
-		removalWait = r.removal.waitMessage
+	if r != nil && r.replicaRemoval != nil {
+		removalWait = r.replicaRemoval.waitMessage
 	}
 	if r != nil && e.opts.Clock.Now().Before(r.retryAt) {
 		failure = r.failure

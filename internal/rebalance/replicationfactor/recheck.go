@@ -12,17 +12,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// recheckTimeout limits how long a recheck waits for the brokers. Otherwise the answers of the other brokers would go stale
-// while it waits for one that hangs.
-const recheckTimeout = 10 * time.Second
+// secondReadingTimeout limits how long a second reading waits for the brokers. Otherwise the answers of the other brokers would
+// go stale while it waits for one that hangs.
+const secondReadingTimeout = 10 * time.Second
 
-// recheck is a second reading of the cluster, taken immediately before Sluice or Cruise Control changes assignments.
-//
-// A recheck is needed because a new assignment deletes every replica that it does not name, and may have been planned from stale
+// secondReading is a second reading of the cluster, taken immediately before Sluice or Cruise Control changes assignments.
+// It is needed because a new assignment deletes every replica that it does not name, and may have been planned from stale
 // metadata. Each broker answers from its own copy of the metadata (KRaftMetadataCache). A broker that has died also counts as
 // running and in sync until its session with the controller times out. The methods below check one step of a plan, which is
 // the change of one partition from the replicas in From to those in To.
-type recheck struct {
+type secondReading struct {
 	// snapshot is what the plan was made from.
 	snapshot *proposal.Snapshot
 	// partitions are the partitions of all topics from the second reading, sorted by topic and ID.
@@ -32,18 +31,18 @@ type recheck struct {
 	answeringBrokers []int32
 }
 
-// recheck reads the metadata again, and then the disks of the brokers that answered when the given snapshot was taken.
-func (e *Engine) recheck(ctx context.Context, snapshot *proposal.Snapshot) (*recheck, error) {
+// readClusterAgain reads the metadata again, and then the disks of the brokers that answered when the given snapshot was taken.
+func (e *Engine) readClusterAgain(ctx context.Context, snapshot *proposal.Snapshot) (*secondReading, error) {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r := &recheck{snapshot: snapshot, partitions: partitions, logDirs: map[int32][]observed.LogDir{}}
-	timeoutCtx, cancel := context.WithTimeout(ctx, recheckTimeout)
+	r := &secondReading{snapshot: snapshot, partitions: partitions, logDirs: map[int32][]observed.LogDir{}}
+	timeoutCtx, cancel := context.WithTimeout(ctx, secondReadingTimeout)
 	defer cancel()
 	var brokersToAsk []int32
 	for _, b := range snapshot.Brokers {
-		if !b.Fenced && b.Unread == "" {
+		if !b.Fenced && b.Unread == "" { // no error in reading the broker for the snapshot
 			brokersToAsk = append(brokersToAsk, b.ID)
 		}
 	}
@@ -60,34 +59,36 @@ func (e *Engine) recheck(ctx context.Context, snapshot *proposal.Snapshot) (*rec
 }
 
 // partition returns the partition of a step from the second reading, or nil if it is missing there.
-func (r *recheck) partition(s *proposal.Step) *observed.Partition {
+func (r *secondReading) partition(s *proposal.Step) *observed.Partition {
 	return observed.FindPartition(r.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 }
 
 // broker returns a broker from the snapshot. A broker that is not registered is returned as fenced.
-func (r *recheck) broker(id int32) proposal.BrokerSnapshot {
+func (r *secondReading) broker(id int32) proposal.BrokerSnapshot {
 	if i := slices.IndexFunc(r.snapshot.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id }); i >= 0 {
 		return r.snapshot.Brokers[i]
 	}
 	return proposal.BrokerSnapshot{ID: id, Fenced: true}
 }
 
-// hasLog reports whether a broker listed a log of the partition during the recheck. Logs in offline directories are not
+// hasLog reports whether a broker listed a log of the partition during the second reading. Logs in offline directories are not
 // listed.
-func (r *recheck) hasLog(broker int32, p *observed.Partition) bool {
-	_, dir := observed.FindReplica(r.logDirs[broker], p.Key(), false)
+func (r *secondReading) hasLog(broker int32, p *observed.Partition) bool {
+	const future = false // the current log, not the unfinished copy of a move between log directories
+	_, dir := observed.FindReplica(r.logDirs[broker], p.Key(), future)
 	return dir >= 0
 }
 
 // whyStale says why the assignment that a step starts from may be out of date. It returns "" if the second reading has the
 // same assignment, and no other broker has a log of the partition on its disks.
-func (r *recheck) whyStale(s *proposal.Step) string {
+func (r *secondReading) whyStale(s *proposal.Step) string {
 	p := r.partition(s)
 	if p == nil || p.TopicID != s.TopicID || p.Reassigning() || !slices.Equal(p.Replicas, s.From) {
 		return "two readings of its replicas differ; this continues when all brokers show the same"
 	}
 	for _, id := range r.answeringBrokers {
 		if !slices.Contains(s.From, id) && r.hasLog(id, p) {
+			// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
 			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same%s", id, observed.StrayLogs(r.snapshot.OnlyRunning))
 		}
 	}
@@ -100,7 +101,7 @@ func (r *recheck) whyStale(s *proposal.Step) string {
 // Checking only some of the replicas that stay would not be enough. Kafka completes a removal only when all of them are in
 // sync (PartitionReassignmentReplicas.maybeCompleteReassignment). With one replica out of sync, Kafka would delete the removed
 // replicas at some later time, when Sluice is not checking that this is safe.
-func (r *recheck) whyUnsafeToRemove(s *proposal.Step) string {
+func (r *secondReading) whyUnsafeToRemove(s *proposal.Step) string {
 	if why := r.whyStale(s); why != "" {
 		return why
 	}
@@ -119,11 +120,11 @@ func (r *recheck) whyUnsafeToRemove(s *proposal.Step) string {
 	return ""
 }
 
-// mayBeJustEndedReassignment reports whether a partition may only seem to have too many replicas, because a reassignment has
+// reassignmentMayHaveJustEnded reports whether a partition may only seem to have too many replicas, because a reassignment has
 // just ended. For example, after a move from [1] to [2], the controller lists no reassignment, but brokers can still report
 // the replicas [1, 2], on their disks too, with 2 out of sync. A step that removes 2 would delete the new replica. The sign of
 // this case is that a replica to delete is out of sync although its broker is running.
-func (r *recheck) mayBeJustEndedReassignment(s *proposal.Step) bool {
+func (r *secondReading) reassignmentMayHaveJustEnded(s *proposal.Step) bool {
 	p := r.partition(s)
 	return slices.ContainsFunc(brokerids.Without(s.From, s.To),
 		func(id int32) bool { return !r.broker(id).Fenced && !slices.Contains(p.InSync, id) })
@@ -134,7 +135,7 @@ func (r *recheck) mayBeJustEndedReassignment(s *proposal.Step) bool {
 //
 // Reassignments in ownPlan, which Sluice is executing, do not count. Neither does a reassignment whose partition is offline,
 // or that waits for a broker that is down: it may stay for days, and is no sign of an active tool.
-func (r *recheck) describeForeignReassignment(ownPlan *runningPlan) string {
+func (r *secondReading) describeForeignReassignment(ownPlan *runningPlan) string {
 	for i := range r.partitions {
 		p := &r.partitions[i]
 		if !p.Reassigning() || ownPlan.hasStep(p) || p.Leader < 0 ||

@@ -50,7 +50,7 @@ func TestFactorChangeStartedByAnEarlierSluiceVersionFinishesAndRestoresThrottles
 	}
 }
 
-func TestCruiseControlFactorChangeFromAnEarlierSluiceVersionIsStillTracked(t *testing.T) {
+func TestOperatorResumesPollingCruiseControlAfterASluiceUpgrade(t *testing.T) {
 	e := releasedEngine(t)
 	balancer := &stub.Server{Kafka: e.kafka.Cluster, Clock: e.clock}
 	server := httptest.NewServer(balancer)

@@ -13,16 +13,17 @@ import (
 )
 
 // This file lowers replication factors. Removing a replica copies nothing but destroys data, so the Engine checks each removal
-// against Kafka right before it sends the new assignment. A request is the desired replication factor of one topic, and a step
-// is the planned change of one partition.
+// against Kafka right before it sends the new assignment. A request is the desired replication factor of one topic, and is open
+// until it has ended or expired. A step is the planned change of one partition. Each call of Engine.Turn is one iteration of
+// the Engine's work.
 
 // maxRemovalRetryInterval is the longest time between two checks of a removal that is held back.
 const maxRemovalRetryInterval = time.Minute
 
-// removal tracks the deletion of replicas for one request. Unlike a plan that adds replicas, a removal is neither stored nor
-// given to package executor. Each target assignment is chosen and sent within one call of Engine.Turn. So an outdated
+// replicaRemoval tracks the deletion of replicas for one request. Unlike a plan that adds replicas, a removal is neither stored
+// nor given to package executor. Each target assignment is chosen and sent within one call of Engine.Turn. So an outdated
 // assignment is never sent after the user has reverted the change or a broker has died.
-type removal struct {
+type replicaRemoval struct {
 	// dueAt is the time of the next check. waitMessage says why the last check held the removal back.
 	dueAt       time.Time
 	waitMessage string
@@ -40,15 +41,15 @@ type stableAssignment struct {
 	since    time.Time
 }
 
-func newRemoval() *removal {
-	return &removal{sentPartitions: map[int32]bool{}, possiblyStale: map[int32]stableAssignment{}}
+func newReplicaRemoval() *replicaRemoval {
+	return &replicaRemoval{sentPartitions: map[int32]bool{}, possiblyStale: map[int32]stableAssignment{}}
 }
 
 // whyPostponed says why a step must not be sent now; empty if it can be.
-func (r *removal) whyPostponed(check *recheck, s *proposal.Step, now time.Time) string {
+func (r *replicaRemoval) whyPostponed(check *secondReading, s *proposal.Step, now time.Time) string {
 	lastSeen := r.possiblyStale[s.Partition]
 	delete(r.possiblyStale, s.Partition)
-	if why := check.whyUnsafeToRemove(s); why != "" || !check.mayBeJustEndedReassignment(s) {
+	if why := check.whyUnsafeToRemove(s); why != "" || !check.reassignmentMayHaveJustEnded(s) {
 		return why
 	}
 	if !slices.Equal(lastSeen.replicas, s.From) {
@@ -75,7 +76,7 @@ type removalBatch struct {
 }
 
 // removeReplicas sends the removals that are due. The caller holds the cluster's lock for moving replicas. An error is
-// recorded in the affected requests instead of being returned, because the copies of other topics have to go on.
+// recorded in the affected requests instead of being returned, because the Engine has to go on adding replicas to other topics.
 func (e *Engine) removeReplicas(ctx context.Context) {
 	batch := &removalBatch{requests: e.dueRemovals(), assignments: map[string]map[int32][]int32{},
 		postponed: map[string][]partitionsReason{}, leftOut: map[string][]partitionsReason{}}
@@ -95,13 +96,13 @@ func (e *Engine) removeReplicas(ctx context.Context) {
 			waitMessage = describeRetry(err)
 		}
 		switch {
-		case r.removal == nil:
+		case r.replicaRemoval == nil:
 		case waitMessage != "":
-			r.removal.waitMessage = waitMessage
+			r.replicaRemoval.waitMessage = waitMessage
 			// Back off: wait as long as the request has existed, at least a second and at most maxRemovalRetryInterval.
-			r.removal.dueAt = now.Add(min(max(now.Sub(r.requestedAt), time.Second), maxRemovalRetryInterval))
+			r.replicaRemoval.dueAt = now.Add(min(max(now.Sub(r.requestedAt), time.Second), maxRemovalRetryInterval))
 		default:
-			r.endRemoval(describeReasons(batch.leftOut[name]), now)
+			r.endRemovingReplicas(describeReasons(batch.leftOut[name]), now)
 		}
 	}
 }
@@ -112,7 +113,7 @@ func (e *Engine) dueRemovals() map[string]*request {
 	now := e.opts.Clock.Now()
 	due := map[string]*request{}
 	for name, r := range e.requests {
-		if r.isOpen(now) && r.removal != nil && !now.Before(r.removal.dueAt) {
+		if r.isOpen(now) && r.replicaRemoval != nil && !now.Before(r.replicaRemoval.dueAt) {
 			due[name] = r
 		}
 	}
@@ -130,29 +131,29 @@ func (e *Engine) chooseRemovals(ctx context.Context, batch *removalBatch) error 
 	if err != nil {
 		return err
 	}
-	if e.selectEngine(input.ClusterID, input.limits) {
+	if e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
 		return errSwitchedToCruiseControl
 	}
 	factors := map[string]int16{}
 	for name, r := range batch.requests {
 		factors[name] = r.factor
 	}
-	result := planFactors(ctx, snapshotOfTopics(input.Snapshot, slices.Sorted(maps.Keys(factors))), factors, input.limits.DiskLimit)
-	check, err := e.recheck(ctx, input.Snapshot)
+	result := planFactors(ctx, snapshotOfTopics(input.Snapshot, slices.Sorted(maps.Keys(factors))), factors, input.settings.DiskLimit)
+	check, err := e.readClusterAgain(ctx, input.Snapshot)
 	if err != nil {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	// Skip the requests that were withdrawn, replaced or completed while Kafka was being read.
-	maps.DeleteFunc(batch.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
-	batch.classifySteps(result, check, check.describeForeignReassignment(e.builtinPlan), e.opts.Clock.Now())
+	maps.DeleteFunc(batch.requests, func(name string, r *request) bool { return e.requests[name] != r || r.replicaRemoval == nil })
+	batch.classifySteps(result, check, check.describeForeignReassignment(e.runningPlan), e.opts.Clock.Now())
 	return nil
 }
 
 // classifySteps sorts the partitions of a plan into assignments, postponed and leftOut. If foreignReassignmentMessage is set,
 // another tool is reassigning partitions, and all removals are postponed.
-func (b *removalBatch) classifySteps(result factorsPlan, check *recheck, foreignReassignmentMessage string, now time.Time) {
+func (b *removalBatch) classifySteps(result factorsPlan, check *secondReading, foreignReassignmentMessage string, now time.Time) {
 	for _, l := range result.leftOut {
 		b.leftOut[l.Topic] = addReason(b.leftOut[l.Topic], l.Partition, l.Why)
 	}
@@ -164,10 +165,10 @@ func (b *removalBatch) classifySteps(result factorsPlan, check *recheck, foreign
 	for i := range result.steps {
 		s := &result.steps[i]
 		r := b.requests[s.Topic]
-		if r == nil || r.topicID != s.TopicID || !onlyRemovesReplicas(*s) || r.removal.sentPartitions[s.Partition] {
+		if r == nil || r.topicID != s.TopicID || !onlyRemovesReplicas(*s) || r.replicaRemoval.sentPartitions[s.Partition] {
 			continue
 		}
-		if why := cmp.Or(foreignReassignmentMessage, r.removal.whyPostponed(check, s, now)); why != "" {
+		if why := cmp.Or(foreignReassignmentMessage, r.replicaRemoval.whyPostponed(check, s, now)); why != "" {
 			b.postponed[s.Topic] = addReason(b.postponed[s.Topic], s.Partition, why)
 			continue
 		}
@@ -196,8 +197,8 @@ func (e *Engine) sendRemovals(ctx context.Context, batch *removalBatch) error {
 				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, "Kafka did not answer for it")
 			case err != nil:
 				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, err.Error())
-			case batch.requests[topic].removal != nil:
-				batch.requests[topic].removal.sentPartitions[id] = true
+			case batch.requests[topic].replicaRemoval != nil:
+				batch.requests[topic].replicaRemoval.sentPartitions[id] = true
 			}
 		}
 	}

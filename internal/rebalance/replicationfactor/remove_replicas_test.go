@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestLowerFactorRemovesTheReplicaOfALeaderThatHasJustDied(t *testing.T) {
+func TestLoweringTheReplicationFactorDropsALeaderThatHasJustDied(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.kafka.Kill(0)
@@ -22,7 +22,7 @@ func TestLowerFactorRemovesTheReplicaOfALeaderThatHasJustDied(t *testing.T) {
 }
 
 // It answers for the request and for the plan, but not just before the replicas are deleted.
-func TestFactorDecreaseIsPlannedAgainIfTheBrokerKeepingTheReplicaDies(t *testing.T) {
+func TestAnotherReplicaIsKeptIfTheChosenBrokerDies(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	session := e.begin("t", 1)
@@ -53,7 +53,7 @@ func TestCruiseControlRemovesNoReplicasJustAfterABrokerDied(t *testing.T) {
 }
 
 // Kafka would keep such a reassignment in flight, and delete the replica when nobody looks.
-func TestLowerFactorWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
+func TestRemovingReplicasWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2}, []int32{0, 1, 2})
 	e.topic("other", gb, []int32{2, 0})
@@ -74,7 +74,7 @@ func TestLowerFactorWaitsUntilTheRemainingReplicasAreInSync(t *testing.T) {
 	e.wantReplicas("t", []int32{1, 2}, []int32{1, 2})
 }
 
-func TestNoReplicaIsRemovedWhenStaleMetadataShowsTooManyAfterAReassignment(t *testing.T) {
+func TestNoReplicaIsRemovedWhenStaleMetadataShowsAnExtraReplica(t *testing.T) {
 	for name, onDisk := range map[string]bool{"the old replica is deleted": false, "the old replica is still on its disk": true} {
 		t.Run(name, func(t *testing.T) {
 			all := brokers(4)
@@ -148,7 +148,7 @@ func TestFactorChangeWritesNothingWhileTheReplicaAssignmentInMetadataIsStale(t *
 	}
 }
 
-func TestNoReplicasAreRemovedDuringARebalanceOrAnExternalReassignment(t *testing.T) {
+func TestLoweringTheReplicationFactorWaitsForARebalanceOrAnExternalReassignment(t *testing.T) {
 	for says, begin := range map[string]func(*engine) (end func()){
 		"waiting for " + aRebalance: func(e *engine) func() {
 			e.locks.Acquire(e.clusterID(), aRebalance)
@@ -171,7 +171,7 @@ func TestNoReplicasAreRemovedDuringARebalanceOrAnExternalReassignment(t *testing
 	}
 }
 
-func TestFactorDecreaseDoesNotWaitForAnotherTopicsIncreaseOrAStuckReassignment(t *testing.T) {
+func TestRemovingReplicasDoesNotWaitForGrowingTopicsOrStuckReassignments(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("stuck", gb, []int32{0})
 	e.topic("large", 300*gb, []int32{0})
@@ -186,7 +186,7 @@ func TestFactorDecreaseDoesNotWaitForAnotherTopicsIncreaseOrAStuckReassignment(t
 	e.wantFactor("t", 1)
 }
 
-func TestLowerFactorWithdrawnDuringPlanningRemovesNoReplicas(t *testing.T) {
+func TestNoReplicaIsRemovedIfTheUserRevertsDuringPlanning(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.begin("t", 1)
@@ -222,7 +222,7 @@ func TestFailedReplicaRemovalIsReportedAndRetried(t *testing.T) {
 }
 
 // Running brokers answer in turn, so some readings are from before the first change.
-func TestStaleMetadataFromOneBrokerDoesNotUndoAFactorIncrease(t *testing.T) {
+func TestNewReplicasAreKeptWhenOneBrokerHasStaleMetadata(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0})
 	e.kafka.Step(time.Minute)

@@ -25,11 +25,11 @@ import (
 )
 
 // Engine changes the replication factors of one cluster. ChangeReplicas requests a change for a topic, and PollReplicas
-// reports its progress. The work itself is done by Turn, which the owner of the Engine calls repeatedly.
+// reports its progress. The work itself is done by Turn, which the owner of the Engine calls repeatedly, and which runs one
+// iteration each time.
 //
-// Topics are changed in batches, in one of two ways. With the builtin engine, Sluice removes replicas itself, and package
+// Topics are changed in batches, by one of two backends. With the builtin engine, Sluice removes replicas itself, and package
 // executor copies new replicas, with throttles and limits. If the cluster uses Cruise Control, Cruise Control does both.
-// Written in lowercase, "engine" means one of these two ways.
 //
 // A batch is stored before the executor or Cruise Control starts on it, because Kafka does not show whether a throttle is left
 // over from a batch or was set by a user. All other state may be lost in a restart: the caller requests a forgotten change
@@ -45,8 +45,8 @@ type Engine struct {
 	requests requests
 	// clusterID is Kafka's cluster ID, once it is known.
 	clusterID string
-	// engineName is apiv1.EngineBuiltin or apiv1.EngineCruiseControl. It is empty before the first change.
-	engineName string
+	// backend is apiv1.EngineBuiltin or apiv1.EngineCruiseControl. It is empty before the first change.
+	backend string
 	// cruiseControlBatch is the batch that Cruise Control is executing; nil if there is none. Only Turn changes it.
 	cruiseControlBatch *cruiseControlBatch
 	// waitMessage says why nothing is being copied; empty if something is.
@@ -57,20 +57,20 @@ type Engine struct {
 	// resumeMu is held while a batch from before a restart is loaded from the Store. isResumed is set afterward.
 	resumeMu  sync.Mutex
 	isResumed bool
-	// builtinPlan is the batch that the builtin engine is executing; nil if there is none. Only Turn changes it.
-	builtinPlan *runningPlan
+	// runningPlan is the batch that the builtin engine is executing; nil if there is none. Only Turn changes it.
+	runningPlan *runningPlan
 	// yieldLockUntil is when the Engine may take the cluster's lock again after giving it up for a rebalance.
 	yieldLockUntil time.Time
 	// stalledCopies is the number of new replicas that made no progress in the last call of Turn.
 	stalledCopies int
-	// driver calls the builtin engine or Cruise Control, and limits how long an attempt to stop a batch may take.
-	driver *moves.Run
-	// stopAbandoned reports that the driver gave up stopping a batch in this call of Turn. abandonmentReported keeps that from
+	// moveRun calls the builtin engine or Cruise Control, and limits how long an attempt to stop a batch may take.
+	moveRun *moves.Run
+	// stopTimedOut reports that moveRun gave up stopping a batch in this call of Turn. stopTimeoutReported keeps that from
 	// being logged again in the following calls.
-	stopAbandoned, abandonmentReported bool
-	// limits are the settings from the Kubernetes resources that Turn last read, at limitsReadAt.
-	limits       Limits
-	limitsReadAt time.Time
+	stopTimedOut, stopTimeoutReported bool
+	// settings are what Turn last read from the Kubernetes resources, at settingsReadAt.
+	settings       Limits
+	settingsReadAt time.Time
 }
 
 // New returns the Engine of a cluster.
@@ -87,7 +87,7 @@ func New(kafka Kafka, opts Options) *Engine {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Engine{kafka: kafka, opts: opts, requests: requests{}, driver: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}, moveRun: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
 }
 
 // Kafka has the calls that Engine makes.
@@ -149,26 +149,26 @@ var (
 // planInput is the state of Kafka and the cluster's settings, from which a plan is made.
 type planInput struct {
 	*proposal.Snapshot
-	limits Limits
-	// cordonedInKafka are the brokers that are cordoned in Kafka itself, not only by limits.Cordons. From 4.3.2 on, Kafka
+	settings Limits
+	// cordonedInKafka are the brokers that are cordoned in Kafka itself, not only by settings.Cordons. From 4.3.2 on, Kafka
 	// refuses every assignment that names such a broker.
 	cordonedInKafka map[int32]bool
 }
 
 func (e *Engine) readPlanInput(ctx context.Context, kafka proposal.Kafka) (planInput, error) {
-	limits, err := e.opts.Limits(ctx)
+	settings, err := e.opts.Limits(ctx)
 	if err != nil {
 		return planInput{}, err
 	}
-	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: limits.Demoted})
+	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: settings.Demoted})
 	if err != nil {
 		return planInput{}, err
 	}
-	input := planInput{Snapshot: snapshot, limits: limits, cordonedInKafka: map[int32]bool{}}
+	input := planInput{Snapshot: snapshot, settings: settings, cordonedInKafka: map[int32]bool{}}
 	for _, broker := range snapshot.Brokers {
 		input.cordonedInKafka[broker.ID] = broker.Cordoned
 	}
-	addCordons(snapshot, limits.Cordons)
+	addCordons(snapshot, settings.Cordons)
 	return input, nil
 }
 
@@ -214,36 +214,37 @@ type changeID struct {
 	factor  int16
 }
 
-// encode returns the ID as "<engine>:<topic ID>:<factor>". That string is Started.Session, and is stored in the status of the
+// encode returns the ID as "<backend>:<topic ID>:<factor>". That string is Started.Session, and is stored in the status of the
 // KafkaTopic.
-func (id changeID) encode(engine string) string {
-	return fmt.Sprintf("%s:%s:%d", engine, id.topicID, id.factor)
+func (id changeID) encode(backend string) string {
+	return fmt.Sprintf("%s:%s:%d", backend, id.topicID, id.factor)
 }
 
 // parseChangeID parses a string from changeID.encode. ok is false for any other string.
-func parseChangeID(text string) (id changeID, engine string, ok bool) {
-	engine, rest, _ := strings.Cut(text, ":")
+func parseChangeID(text string) (id changeID, backend string, ok bool) {
+	backend, rest, _ := strings.Cut(text, ":")
 	topicID, factor, hasFactor := strings.Cut(rest, ":")
 	n, err := strconv.ParseInt(factor, 10, 16)
-	return changeID{topicID: topicID, factor: int16(n)}, engine,
-		hasFactor && err == nil && (engine == apiv1.EngineBuiltin || engine == apiv1.EngineCruiseControl)
+	return changeID{topicID: topicID, factor: int16(n)}, backend,
+		hasFactor && err == nil && (backend == apiv1.EngineBuiltin || backend == apiv1.EngineCruiseControl)
 }
 
-// engineNameOr returns the name of the engine that is in use, or fallback if none has been selected yet.
-func (e *Engine) engineNameOr(fallback string) string {
+// backendOr returns the name of the backend that is in use, or fallback if none has been selected yet.
+func (e *Engine) backendOr(fallback string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return cmp.Or(e.engineName, fallback)
+	return cmp.Or(e.backend, fallback)
 }
 
-// selectEngine records the engine for new changes, and reports whether it is Cruise Control.
-func (e *Engine) selectEngine(clusterID string, limits Limits) bool {
+// refreshUsesCruiseControl selects the backend for new changes from the settings, and reports whether it is Cruise Control. It
+// also records the cluster ID.
+func (e *Engine) refreshUsesCruiseControl(clusterID string, settings Limits) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.clusterID = clusterID
-	e.engineName = apiv1.EngineBuiltin
-	if limits.CruiseControl.URL != "" || e.cruiseControlBatch != nil {
-		e.engineName = apiv1.EngineCruiseControl
+	e.backend = apiv1.EngineBuiltin
+	if settings.CruiseControl.URL != "" || e.cruiseControlBatch != nil {
+		e.backend = apiv1.EngineCruiseControl
 	}
-	return e.engineName == apiv1.EngineCruiseControl
+	return e.backend == apiv1.EngineCruiseControl
 }

@@ -290,7 +290,7 @@ func (e *engine) wantWrites(want int, do func()) {
 	}
 }
 
-func TestFactorIncreaseCopiesNewReplicasUnderAReplicationThrottle(t *testing.T) {
+func TestNewReplicasAreCopiedWithAReplicationThrottle(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 10*gb, []int32{0}, []int32{1}, []int32{2, 0, 1})
 	var started replicationfactor.Started
@@ -366,7 +366,7 @@ func TestFactorChangeRequestedTwiceIsStartedOnce(t *testing.T) {
 	e.wantWrites(0, func() { e.begin("t", 2); e.turns(0) })
 }
 
-func TestFactorChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
+func TestReplicasAreNotCopiedTwiceIfTheOperatorRestarts(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", 100*gb, []int32{0})
 	session := e.begin("t", 3)
@@ -385,7 +385,7 @@ func TestFactorChangeContinuesAfterARestartWithoutCopyingTwice(t *testing.T) {
 	}
 }
 
-func TestPollingAnInvalidOrOutdatedFactorChangeReportsItAsUnknown(t *testing.T) {
+func TestProgressIsUnknownIfTheChangeIDIsMalformedOrNoLongerMatchesTheTopic(t *testing.T) {
 	for name, tc := range map[string]struct {
 		session string
 		// then is what somebody does after the change was done.

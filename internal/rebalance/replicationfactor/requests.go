@@ -20,21 +20,22 @@ const (
 type requests map[string]*request
 
 // request is the requested replication factor of one topic. The work can have two parts, because some partitions may have too
-// few replicas and others too many: copies, which add replicas, and a removal, which deletes replicas.
+// few replicas and others too many: adding replicas, and removing replicas.
 type request struct {
+	// changeID has the ID of the topic and the requested replication factor.
 	changeID
 	// requestedAt is when the change was first requested.
 	requestedAt time.Time
 	// addsReplicas reports that partitions have to get replicas.
 	addsReplicas bool
-	// removal is set while partitions may have to lose replicas.
-	removal *removal
+	// replicaRemoval is set while partitions may have to lose replicas.
+	replicaRemoval *replicaRemoval
 	// batchSize, if set, limits how many topics are sent to Cruise Control together with this one. It is halved after each
 	// failed batch, to isolate the topic that causes the failure.
 	batchSize int
 	// polledAt is when somebody last asked for the change or for its progress.
 	polledAt time.Time
-	// isPlanned reports that the request's copies are part of the plan that Sluice is executing. leftOutReason says why that
+	// isPlanned reports that the request's new replicas are part of the plan that Sluice is executing. leftOutReason says why that
 	// plan leaves out some partitions of the topic.
 	isPlanned     bool
 	leftOutReason string
@@ -52,8 +53,8 @@ func (r *request) isOpen(now time.Time) bool {
 	return r.endedAt.IsZero() && now.Sub(r.polledAt) < requestLifetime
 }
 
-// needsCopies reports whether replicas have to be copied for the request now.
-func (r *request) needsCopies(now time.Time) bool {
+// needsNewReplicas reports whether replicas have to be copied for the request now.
+func (r *request) needsNewReplicas(now time.Time) bool {
 	return r.addsReplicas && r.isOpen(now) && !now.Before(r.retryAt)
 }
 
@@ -62,22 +63,22 @@ func (r *request) end(why string, now time.Time) {
 	r.endReason = why
 	r.isPlanned = false
 	r.leftOutReason = ""
-	r.removal = nil
+	r.replicaRemoval = nil
 }
 
-// endCopies ends the part of a request that adds replicas. It ends the whole request if no removal is pending.
-func (r *request) endCopies(why string, now time.Time) {
+// endAddingReplicas ends the part of a request that adds replicas. It ends the whole request if no removal is pending.
+func (r *request) endAddingReplicas(why string, now time.Time) {
 	r.addsReplicas = false
 	r.isPlanned = false
 	r.leftOutReason = why
-	if r.removal == nil {
+	if r.replicaRemoval == nil {
 		r.end(why, now)
 	}
 }
 
-// endRemoval ends the part of a request that deletes replicas. It ends the whole request if no copies are pending.
-func (r *request) endRemoval(why string, now time.Time) {
-	r.removal = nil
+// endRemovingReplicas ends the part of a request that deletes replicas. It ends the whole request if no replicas are left to add.
+func (r *request) endRemovingReplicas(why string, now time.Time) {
+	r.replicaRemoval = nil
 	if !r.addsReplicas {
 		r.end(cmp.Or(why, r.leftOutReason), now)
 	}
@@ -102,8 +103,9 @@ func (r requests) dropExpired(now time.Time) {
 	})
 }
 
-// Withdraw drops the change of a topic that is no longer desired. Copies that are already part of Sluice's own running plan
-// continue, but no more replicas are removed. If Cruise Control is removing replicas of the topic, its task is stopped.
+// Withdraw drops the change of a topic that is no longer desired. New replicas that are already part of Sluice's own running
+// plan are still copied, but no more replicas are removed. If Cruise Control is removing replicas of the topic, its task is
+// stopped.
 func (e *Engine) Withdraw(topic string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -113,7 +115,7 @@ func (e *Engine) Withdraw(topic string) {
 	switch r := e.requests[topic]; {
 	case r == nil || !r.endedAt.IsZero():
 	case r.isPlanned:
-		r.removal = nil
+		r.replicaRemoval = nil
 	default:
 		delete(e.requests, topic)
 	}

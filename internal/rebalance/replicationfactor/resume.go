@@ -12,7 +12,8 @@ import (
 )
 
 // Replication factors are changed in batches of topics, by Sluice's builtin engine or by Cruise Control. The current batch is
-// stored, so that the next process can continue it after a restart.
+// stored, so that the next process can continue it after a restart. Messages for users call the stored batch "the record of an
+// interrupted change".
 
 // ErrUnreadable means that the stored batch cannot be continued, for example because a later version of Sluice stored it. The
 // stored data is kept, because it is the only record of the throttles that the batch has set. No new change begins, because
@@ -71,6 +72,7 @@ func (e *Engine) decodeStoredBatch(data []byte) (clusterID string, makeCurrent f
 		return p.ClusterID, func() { e.resumeProposal(p) }, nil
 	}
 	batch := &cruiseControlBatch{}
+	// batch.At is the address of Cruise Control.
 	switch err := json.Unmarshal(data, batch); {
 	case err != nil:
 		return "", nil, err
@@ -79,7 +81,7 @@ func (e *Engine) decodeStoredBatch(data []byte) (clusterID string, makeCurrent f
 	case e.opts.CruiseControl == nil:
 		return "", nil, errors.New("it is a request to Cruise Control, which this operator cannot use")
 	}
-	return batch.ClusterID, func() { e.setCurrentBatch(batch, true) }, nil
+	return batch.ClusterID, func() { e.setCurrentBatch(batch, mayHaveBeenSent) }, nil
 }
 
 func (e *Engine) resumeProposal(p *proposal.Proposal) {
@@ -90,5 +92,5 @@ func (e *Engine) resumeProposal(p *proposal.Proposal) {
 			e.requests[s.Topic] = &request{changeID: changeID{s.TopicID, factor}, polledAt: now, addsReplicas: true, isPlanned: true}
 		}
 	}
-	e.builtinPlan = e.newRunningPlan(p)
+	e.runningPlan = e.newRunningPlan(p)
 }
