@@ -202,7 +202,7 @@ func (e *Execution) superviseRunningTask(ctx context.Context, o Order, task crui
 	}
 	note := "Cruise Control is stopping task " + task.ID
 	if !o.Stop {
-		note += ", to continue with other limits or cordons"
+		note += ", and will start a new task, because the rebalance's settings or the cordoned brokers have changed"
 	}
 	return e.progress.runningProgress(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
 }

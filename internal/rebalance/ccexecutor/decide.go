@@ -85,7 +85,7 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 // decideIgnoringOthers is the decision if nobody else moves replicas.
 func decideIgnoringOthers(o Order, reason string, task cruisecontrol.Task, c Cluster) decision {
 	if o.Stop {
-		return decision{action: actionEnd, state: executor.Stopped, message: "Cruise Control has stopped"}
+		return decision{action: actionEnd, state: executor.Stopped, message: "the task of Cruise Control was stopped"}
 	}
 	request, needed, err := c.taskRequest(o, reason, task)
 	switch {
@@ -94,13 +94,13 @@ func decideIgnoringOthers(o Order, reason string, task cruisecontrol.Task, c Clu
 	case err != nil:
 		return decision{action: actionEnd, state: executor.Failed, message: err.Error()}
 	case !needed:
-		return decision{action: actionEnd, state: executor.Done, message: "no partition has a replica on the brokers"}
+		return decision{action: actionEnd, state: executor.Done, message: "the brokers to remove are already empty"}
 	case task.Status == statusUnknown:
 		return decision{action: actionEnd, state: executor.Failed, message: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:
 		return decision{action: actionDiagnose, request: request, task: task.ID}
 	case o.Withdrawn: // the caller does not ask to stop, but forbids a new task
-		return decision{action: actionEnd, state: executor.Stopped, message: "Cruise Control no longer executes it"}
+		return decision{action: actionEnd, state: executor.Stopped, message: "no task is running in Cruise Control, and no new task is started for this request"}
 	}
 	return decision{action: actionStart, request: request}
 }

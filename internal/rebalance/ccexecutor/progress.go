@@ -45,7 +45,7 @@ func (m *progressTracker) runningProgress(note string) executor.Progress {
 }
 
 func (m *progressTracker) waitingProgress(reason executor.Reason, why string) executor.Progress {
-	p := m.runningProgress("Cruise Control is not executing it now")
+	p := m.runningProgress("Cruise Control is not executing a task for this request now")
 	p.InFlight = 0
 	p.Rate = 0
 	p.Left = 0

@@ -65,7 +65,7 @@ func (c replicaCopy) explainStall() executor.Wait {
 		reason = executor.BrokerDown
 		why = c.lag.Err().Error() + "; check that broker and its disks"
 	}
-	return executor.Wait{Reason: reason, Partitions: 1, Message: fmt.Sprintf("%s-%d: the copy to broker %d does not gain: %s", c.Topic, c.Partition, c.broker, why)}
+	return executor.Wait{Reason: reason, Partitions: 1, Message: fmt.Sprintf("%s-%d: the new replica on broker %d is not catching up: %s", c.Topic, c.Partition, c.broker, why)}
 }
 
 // measure updates the lag of the new replicas. If Kafka does not answer, it keeps the previous values and reports no

@@ -14,7 +14,7 @@ import (
 // answers in the executor's history. A step is the planned change of one partition. A permanent error is one that retrying
 // cannot fix, such as a missing ACL.
 
-var errNotAnswered = errors.New("kafka did not answer for it")
+var errNotAnswered = errors.New("the response from Kafka has no result for this topic or partition")
 
 // apply sends the writes of a decision to Kafka. It is safe to fail after any of them, because the next call of Turn decides
 // again from the state that it observes.

@@ -148,7 +148,7 @@ func (d *decisionState) shouldWaitForMetadata(s *step) bool {
 // classifyInFlight sets the phase of a step whose partition is being reassigned, by this step or by somebody else.
 func (d *decisionState) classifyInFlight(s *step) {
 	if !isOwnReassignment(s.Step, s.current) {
-		s.markWaiting(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
+		s.markWaiting(OtherReassignment, "another reassignment is in flight; the partition is moved after that reassignment has ended or is cancelled")
 		return
 	}
 	s.phase = copying
@@ -189,7 +189,7 @@ func (d *decisionState) classifyNotReassigning(s *step) {
 		s.phase = copying
 		s.addingReplicas = brokerids.Without(sent.replicas, replicas)
 		if d.observation.at.Sub(sent.lastSeenAt) > 2*maxIterationInterval {
-			s.setReason(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
+			s.setReason(NotShown, "Kafka has accepted the new assignment, but the broker that answers does not show it yet; look for a broker whose metadata is behind")
 		}
 		return
 	}

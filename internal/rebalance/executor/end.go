@@ -86,7 +86,7 @@ func (d *decisionState) giveUpRestoringThrottles() {
 		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxListedItems), removeThrottlesHint)
 	}
 	if topics := slices.Sorted(maps.Keys(d.throttledReplicasToRemove)); len(topics) > 0 {
-		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxListedItems), removeThrottlesHint)
+		d.warn("the throttled replicas of %s may still be in the topic configs; %s", words.Named("topic", topics, maxListedItems), removeThrottlesHint)
 	}
 	for _, w := range d.throttleWaits[:min(len(d.throttleWaits), maxListedItems)] {
 		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottlesHint)
@@ -107,7 +107,7 @@ func (d *decisionState) warnAboutRatesOfDownBrokers() {
 		}
 	}
 	if len(brokers) > 0 {
-		d.warn("the throttle rates of %s cannot be restored while it is down; they slow nothing down until replicas are throttled again; remove them with kafka-configs.sh", words.Brokers(brokers, maxListedItems))
+		d.warn("the throttle rates of %s cannot be restored while a broker is down; the rates have no effect until replicas are throttled again; remove the rates with kafka-configs.sh", words.Brokers(brokers, maxListedItems))
 	}
 }
 
@@ -124,6 +124,6 @@ func (h *history) progressAfterFatalError() Progress {
 	p.Note = h.fatalError.err.Error()
 	p.Waits = nil
 	p.TopicWaits = nil
-	p.Warnings = []string{"reassignments may still be in flight, and throttles may be left; when they have ended, " + removeThrottlesHint}
+	p.Warnings = []string{"reassignments may still be in flight; wait until they have ended; throttles may be left; " + removeThrottlesHint}
 	return p
 }

@@ -107,7 +107,7 @@ func (d *decisionState) markStalled(s *step, why string) {
 
 func (d *decisionState) explainStall(s *step, broker int32, g Gain) string {
 	leader := s.current.Leader
-	symptom := fmt.Sprintf("the copy to broker %d has gained nothing for two minutes", broker)
+	symptom := fmt.Sprintf("the copy to broker %d has not reduced its lag for two minutes", broker)
 	for _, id := range []int32{broker, leader} {
 		if _, reported := d.observation.logs.ends[replica{s.key(), id}]; !reported {
 			return fmt.Sprintf("%s: broker %d does not report its replica; check its disks and its log", symptom, id)
@@ -117,7 +117,7 @@ func (d *decisionState) explainStall(s *step, broker int32, g Gain) string {
 		return fmt.Sprintf("%s: it fetches nothing from broker %d; look for errors in the log of broker %d and restart it, or raise the throttle if other topics are throttled, too",
 			symptom, leader, broker)
 	}
-	return fmt.Sprintf("%s: producers write about %s/s to the partition, and it gets no more than that from broker %d; raise the throttle, move fewer partitions at a time, or check the network and the disks",
+	return fmt.Sprintf("%s: producers write about %s/s to the partition, and the new replica fetches no faster than that from broker %d; raise the throttle, move fewer partitions at a time, or check the network and the disks",
 		symptom, words.Size(int64(d.produceRate(s.current, leader))), leader)
 }
 
@@ -140,7 +140,7 @@ func (d *decisionState) findStalledDirMoves() {
 	}
 	for _, move := range moving {
 		if d.observation.at.Sub(lastProgressAt[move.broker.ID]) >= stallThreshold {
-			d.markStalled(move.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
+			d.markStalled(move.step, fmt.Sprintf("the copy to log directory %s of broker %d has not reduced its lag for two minutes, while producers write about %s/s to the partitions that move there; "+
 				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks", move.to.Path, move.broker.ID, words.Size(int64(move.broker.betweenDirs.produceRate))))
 		}
 	}

@@ -55,7 +55,7 @@ func (d *decisionState) chooseRate() {
 	case trend == recovering:
 	case d.observation.lag.isControllerBehind(d.brokers):
 		d.throttleRate = max(d.throttleRate/2, minRate)
-		d.slowdownCause = "a controller that shares its node with a broker falls behind"
+		d.slowdownCause = "a KRaft controller that is also a broker falls behind"
 	default:
 		d.throttleRate = min(d.throttleRate+d.throttleRate/4, MaxRate)
 	}

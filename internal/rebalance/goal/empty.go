@@ -75,7 +75,7 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 			if i := slices.Index(paths, path); i >= 0 {
 				c.checkNoLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
 			} else {
-				f.notMet(needsWaitOrNewPlan, "broker %d has no log directory %s, but %s", id, path, strings.Join(paths, ", "))
+				f.notMet(needsWaitOrNewPlan, "broker %d has no log directory %s; its log directories are %s", id, path, strings.Join(paths, ", "))
 			}
 		}
 	}
@@ -158,7 +158,7 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 	}
 	if logs.stray.count > 0 {
 		// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
-		f.notMet(mayNeedManualFix, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.brokerList.OnlyRunning))
+		f.notMet(mayNeedManualFix, "%s still has %s that the metadata does not assign to this broker; wait until Kafka deletes such logs, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.brokerList.OnlyRunning))
 	}
 	if logs.replicas.count > 0 {
 		f.notMet(needsWaitOrNewPlan, "%s still holds %s", location, logs.replicas.describe("replica"))

@@ -37,7 +37,7 @@ func TestBrokerRemovalGoalIsMetOnlyIfTheBrokerIsEmpty(t *testing.T) {
 				w.reassign("payments", 0, 1)
 				w.Step(time.Minute)
 			},
-			want{answer: goal.NotMet, why: "still has 1 log (payments-0) for which Kafka shows no replica there", obstacle: true, settling: true},
+			want{answer: goal.NotMet, why: "still has 1 log (payments-0) that the metadata does not assign to this broker", obstacle: true, settling: true},
 		},
 		"it has not created the log of a new replica": {
 			func(w world) { w.Stick(3, true); w.reassign("orders", 0, 3) },
@@ -166,7 +166,7 @@ func TestDiskRemovalGoalIsMetOnlyIfTheLogDirIsEmpty(t *testing.T) {
 		"the other one is offline": {"/b", func(w world) { w.Fill(3, "/a", 1000*gb) }, want{answer: goal.Met}},
 		"its path is mistyped": {
 			"/c", func(world) {},
-			want{answer: goal.NotMet, why: "broker 3 has no log directory /c, but /a, /b"},
+			want{answer: goal.NotMet, why: "broker 3 has no log directory /c; its log directories are /a, /b"},
 		},
 		"its broker does not answer": {
 			"/b", func(w world) { w.Kill(3) },

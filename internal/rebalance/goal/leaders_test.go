@@ -20,7 +20,7 @@ func TestLeaderChangeIsIncompleteIfReplicasAreReorderedButNoLeaderIsElected(t *t
 	for id := range int32(2) {
 		w.check(of(placement.DemoteBrokers, id), want{answer: goal.NotMet, why: "leader of 1 partition (orders-0)", settling: true})
 	}
-	w.check(of(placement.PromoteBrokers, 1), want{answer: goal.NotMet, why: "no leadership back", settling: true})
+	w.check(of(placement.PromoteBrokers, 1), want{answer: goal.NotMet, why: "has not been elected", settling: true})
 	balance := of(placement.Leaders)
 	balance.Steps = []proposal.Step{{Topic: "orders", From: []int32{0, 1}, To: []int32{1, 0}}}
 	w.check(balance, want{answer: goal.NotMet, why: "the planned leader does not lead", settling: true})

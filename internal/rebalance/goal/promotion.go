@@ -26,12 +26,12 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		case replicas.lagging.count > 0:
 			f.notMet(needsManualFix, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
 		case replicas.notElected.count > 0:
-			f.notMet(mayResolveSoon, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.describe("partition"))
+			f.notMet(mayResolveSoon, "broker %d is the preferred leader of %s, but has not been elected", id, replicas.notElected.describe("partition"))
 		case slices.Contains(g.WithTrafficShare, id):
 			// The broker has its share of the traffic, so the number of partitions that it leads does not matter.
 		// The broker leads clearly fewer partitions than reordering replicas could give it now.
 		case share.FallsShortOf(share.Reachable):
-			f.notMet(mayResolveSoon, "broker %d leads %s, and its share is %d", id, ledPartitions, share.Reachable)
+			f.notMet(mayResolveSoon, "broker %d leads %s, but its fair share is %d", id, ledPartitions, share.Reachable)
 		case share.FallsShortOf(share.AfterReassignments):
 			f.notMet(needsWaitOrNewPlan, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
 		// The promotion had no effect at all, and cordons are the cause. If cordons only reduce the effect, the next case

@@ -86,7 +86,7 @@ func TestUndoingADemotionGivesTheBrokerItsShareOfLeaders(t *testing.T) {
 }
 
 func TestUndoingADemotionFailsIfTheBrokerLeadsTooFewPartitions(t *testing.T) {
-	afterDemotion(t).check(goal.Goal{Operation: promote(1)}, want{answer: goal.NotMet, why: "leads 2 partitions, and its share is 10", settling: true})
+	afterDemotion(t).check(goal.Goal{Operation: promote(1)}, want{answer: goal.NotMet, why: "leads 2 partitions, but its fair share is 10", settling: true})
 }
 
 func TestUndoingADemotionSucceedsIfTheBrokerHasEnoughLeaderTraffic(t *testing.T) {

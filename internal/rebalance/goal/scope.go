@@ -16,10 +16,10 @@ func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 		}
 	}
 	if onOtherBrokers.count > 0 {
-		f.notMet(mayResolveSoon, "other brokers than the chosen ones still hold replicas of %s", onOtherBrokers.describe("partition"))
+		f.notMet(mayResolveSoon, "brokers that are not destinations of this rebalance still hold replicas of %s", onOtherBrokers.describe("partition"))
 	}
 	if i := slices.IndexFunc(c.topicsMissingFromMetadata, func(topic string) bool { return c.isInScope(topic) && c.mayBeHidden(topic) }); i >= 0 {
-		f.unknown(mayNeedManualFix, "topic %s is among the chosen ones, and Kafka does not show it; %s", c.topicsMissingFromMetadata[i], grantDescribeAdvice)
+		f.unknown(mayNeedManualFix, "topic %s is selected for this rebalance, but Kafka does not show it; %s", c.topicsMissingFromMetadata[i], grantDescribeAdvice)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestVerificationRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T
 		},
 		"a hidden topic matches": {
 			move, func(w world) { w.create("orders-eu", 1, gb, 3); w.Hide("orders-eu", true) },
-			want{answer: goal.Unknown, why: "topic orders-eu is among the chosen ones", obstacle: true, settling: true},
+			want{answer: goal.Unknown, why: "topic orders-eu is selected for this rebalance", obstacle: true, settling: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -159,7 +159,7 @@ func (r *secondReading) whyUnsafeForCruiseControl(name string, topic observed.To
 	if len(reasons) == 0 {
 		return ""
 	}
-	return "Cruise Control could keep any of the replicas; " + describeReasons(reasons)
+	return "all replicas have to be in sync, because Cruise Control could keep any of them and delete the others; " + describeReasons(reasons)
 }
 
 // buildNextBatch returns a batch of the oldest requests that Cruise Control can execute now. It ends the requests that Cruise

@@ -71,7 +71,7 @@ func checkBrokerIDs(registration observed.Registration, partitions []observed.Pa
 	}
 	for _, load := range result.Brokers {
 		if _, registered := registration.Broker(load.Broker); load.Replicas > 0 && !registered && !hasReplicas[load.Broker] {
-			return fmt.Errorf("it has replicas on broker %d, which this cluster does not have; check its bootstrap.servers",
+			return fmt.Errorf("it reports replicas on broker %d, which this cluster does not have; check its bootstrap.servers",
 				load.Broker)
 		}
 	}

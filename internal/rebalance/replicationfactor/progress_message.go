@@ -31,7 +31,7 @@ func (e *Engine) PollReplicas(ctx context.Context, changeIDs map[string]string) 
 		// backend, and accepted if the Engine has not selected one yet.
 		case !isValid || backend != e.backendOr(backend):
 			out[name] = Progress{State: Unknown,
-				Message: fmt.Sprintf("the session %q is not one of the %s engine", encodedID, e.backendOr(apiv1.EngineBuiltin))}
+				Message: fmt.Sprintf("the change with the ID %q was not started by the %s engine", encodedID, e.backendOr(apiv1.EngineBuiltin))}
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():
@@ -79,7 +79,7 @@ func (e *Engine) topicProgress(name string, id changeID, topic observed.Topic) P
 	case request.endReason != "":
 		return Progress{State: Unknown, Message: message + "; " + request.endReason}
 	case !request.endedAt.IsZero():
-		return Progress{State: Running, Message: message + "; brokers may not show the rest yet"}
+		return Progress{State: Running, Message: message + "; the other partitions may be changed already, but the brokers' metadata does not show that yet"}
 	}
 	return Progress{State: Waiting, Message: message + "; " + cmp.Or(e.whyWaiting(name, request), "the others wait for their turn")}
 }

@@ -59,7 +59,7 @@ func (r *replicaRemoval) whyPostponed(check *secondReading, s *proposal.Step, no
 		return ""
 	}
 	r.possiblyStale[s.Partition] = lastSeen
-	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; this continues when Kafka has shown the same replicas for %s", maxMetadataLag)
+	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; replicas are removed once Kafka has shown the same assignment for %s", maxMetadataLag)
 }
 
 func onlyRemovesReplicas(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
@@ -194,7 +194,7 @@ func (e *Engine) sendRemovals(ctx context.Context, batch *removalBatch) error {
 		for _, id := range slices.Sorted(maps.Keys(assignments)) {
 			switch err, answered := answers[topic][id]; {
 			case !answered:
-				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, "Kafka did not answer for it")
+				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, "the response from Kafka has no result for the partition")
 			case err != nil:
 				batch.leftOut[topic] = addReason(batch.leftOut[topic], id, err.Error())
 			case batch.requests[topic].replicaRemoval != nil:

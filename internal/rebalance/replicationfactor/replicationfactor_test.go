@@ -395,8 +395,8 @@ func TestProgressIsUnknownIfTheChangeIDIsMalformedOrNoLongerMatchesTheTopic(t *t
 		"somebody took a replica away afterwards": {then: func(e *engine) { e.reassign("t", 2); e.kafka.Step(time.Minute) }, want: "0 of 1 partitions"},
 		"the topic is gone":                       {then: func(e *engine) { e.kafka.Delete("t") }, want: "the topic does not exist"},
 		"the topic is another one":                {then: func(e *engine) { e.kafka.Delete("t"); e.topic("t", gb, []int32{0}) }, want: "created again"},
-		"another engine began it":                 {session: "f8dbcd52-9d5a-4b8e-9f58-2dd4c06c1d1b", want: "not one of the builtin engine"},
-		"it makes no sense":                       {session: "builtin:id-of-t:many", want: "not one of the builtin engine"},
+		"another engine began it":                 {session: "f8dbcd52-9d5a-4b8e-9f58-2dd4c06c1d1b", want: "not started by the builtin engine"},
+		"it makes no sense":                       {session: "builtin:id-of-t:many", want: "not started by the builtin engine"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEngine(t, 3)
@@ -452,7 +452,7 @@ func TestFactorChangeIsNotRepeatedWhileBrokerMetadataDoesNotShowItYet(t *testing
 	e.kafka.Step(10 * time.Second)
 	down := e.begin("down", 2)
 	e.wantWrites(1, func() { e.turns(1) })
-	e.wantProgress("down", down, replicationfactor.Running, "may not show")
+	e.wantProgress("down", down, replicationfactor.Running, "does not show that yet")
 	e.wantWrites(0, func() { e.begin("down", 2); e.turns(1) })
 	up := e.begin("up", 2)
 	for e.poll("up", up).State != replicationfactor.Done {

@@ -30,7 +30,7 @@ func (e *Engine) resumeStoredBatch(ctx context.Context) error {
 	}
 	data, err := e.opts.Store.Load(ctx)
 	if err != nil {
-		return fmt.Errorf("read the stored plan: %w", err)
+		return fmt.Errorf("read the record of an interrupted change: %w", err)
 	}
 	if data == nil {
 		e.isResumed = true
