@@ -104,9 +104,9 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	return p, err
 }
 
-// progressAfterStopTimeout returns the final progress for when the replicas are still moving stopTimeout after the caller asked
-// to stop. The execution does not wait longer, because Cruise Control may hang, and the remaining reassignments may belong to
-// somebody else or need a broker that is gone.
+// progressAfterStopTimeout returns the final progress if stopping the rebalance has taken longer than stopTimeout. The
+// execution does not wait longer, because Cruise Control may hang, and the remaining reassignments may belong to somebody else
+// or need a broker that is gone.
 func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Progress {
 	warning := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
 	if len(last.Waits) > 0 {
@@ -119,7 +119,7 @@ func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Pr
 }
 
 func (e *Execution) advance(ctx context.Context, o Order) (executor.Progress, error) {
-	// Both flags forbid a new task. They differ only for a running task, which the flag Stop cancels and the other lets finish.
+	// Both flags forbid a new task. They differ only for a running task: Stop cancels it, and Withdrawn lets it finish.
 	if !e.Begun && (o.Stop || o.Withdrawn) {
 		return e.progress.finalProgress(executor.Stopped, "Cruise Control had not started"), nil
 	}

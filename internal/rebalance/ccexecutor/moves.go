@@ -43,7 +43,7 @@ func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
 }
 
 // fetchMoves asks Cruise Control for the moves of a task whose response this process has not received. o describes the
-// rebalance for which the task was started. It has to send the original request again, because Cruise Control repeats a
+// rebalance for which the task was started. The function has to send the original request again, because Cruise Control repeats a
 // response only for a request with the same parameters (UserTaskManager.getUserTaskByUserTaskId).
 func (e *Execution) fetchMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
 	// Cruise Control lists the individual moves only in the response to a verbose request.

@@ -18,7 +18,7 @@ type Order struct {
 	cruisecontrol.Request
 	// Cordons are the brokers that must get no replicas.
 	Cordons map[int32]bool
-	// Stop and Withdrawn both keep a new task from starting. The first also stops a running task, while the second lets it finish.
+	// Stop and Withdrawn both keep a new task from starting. Stop also stops a running task, while Withdrawn lets it finish.
 	Stop, Withdrawn bool
 }
 
