@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-func TestGoalCheckRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T) {
+func TestVerificationRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T) {
 	const keeps = "keeps 1 replica (payments-0) of topics that are excluded"
 	scoped := func(g goal.Goal) goal.Goal {
 		g.Operation.Scope.Topics = []string{"orders.*"}
@@ -30,7 +30,7 @@ func TestGoalCheckRespectsTheTopicAndBrokerFiltersOfTheRebalance(t *testing.T) {
 		},
 		"a hidden topic matches": {
 			move, func(w world) { w.create("orders-eu", 1, gb, 3); w.Hide("orders-eu", true) },
-			want{answer: goal.Unknown, why: "topic orders-eu is among the chosen ones", obstacle: true, settling: true},
+			want{answer: goal.Unknown, why: "topic orders-eu is selected for this rebalance", obstacle: true, settling: true},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
