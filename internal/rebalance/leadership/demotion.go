@@ -51,6 +51,7 @@ func promotionPrecondition(s *proposal.Snapshot, b *proposal.BrokerSnapshot) str
 	switch {
 	case b.Fenced || b.Unread != "":
 		return "it runs and answers"
+	// An excluded broker is cordoned in Sluice alone. Kafka does not know of that cordon.
 	case b.Cordoned || b.Excluded:
 		return "it is no longer cordoned"
 	case slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool { return p.Lags(b.ID) }):

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestListedBrokersAreDemotedAndUnlistedOnesPromotedWhenReady(t *testing.T) {
+func TestBrokerIsPromotedWhenHealthyAndNoLongerInTheDemoteAnnotation(t *testing.T) {
 	s := newCluster(1, 3)
 	s.Brokers[2].Demoted, s.Brokers[3].Fenced, s.Brokers[4].Cordoned, s.Partitions[5].OutOfSync = true, true, true, []int32{5}
 	type ids = []int32
@@ -29,7 +29,7 @@ func TestListedBrokersAreDemotedAndUnlistedOnesPromotedWhenReady(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatIsBeingAddedDoesNotDelayAPromotion(t *testing.T) {
+func TestDemotionEndsEvenIfTheBrokerIsCopyingANewReplica(t *testing.T) {
 	s := newCluster(1, 3)
 	p := &s.Partitions[0]
 	p.Replicas = []int32{0, 1, 2, 5}

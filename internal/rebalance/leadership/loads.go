@@ -46,7 +46,8 @@ func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step
 		}
 		for _, id := range replicas {
 			sum := sums[id]
-			sum.Add(placement.ReplicaTraffic(rate.In, rate.Out, len(replicas), id == leader), 1)
+			const sign = 1 // A sign of -1 would subtract the traffic.
+			sum.Add(placement.ReplicaTraffic(rate.In, rate.Out, len(replicas), id == leader), sign)
 			sums[id] = sum
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // State is the state of one of the two features that change leaders without an approval: automatic leader balancing, and the
-// demotion of brokers by the annotation sluice.dev/demote.
+// demotion of brokers by the annotation sluice.dev/demote. A demoted broker keeps its replicas but leads no partitions.
 type State string
 
 // Waiting, ChangingLeaders and Incomplete apply to both balancing and demotion. Demoted applies only to a demotion, and the
@@ -17,9 +17,9 @@ type State string
 const (
 	Waiting         State = "Waiting"         // Something blocks leader changes.
 	ChangingLeaders State = "ChangingLeaders" // Leadership is moving.
-	Watching        State = "Watching"        // No broker is overloaded for long.
+	Watching        State = "Watching"        // Traffic is balanced: no broker is overloaded for long.
 	Uneven          State = "Uneven"          // A broker is overloaded, but not yet for long enough.
-	NeedsCopying    State = "NeedsCopying"    // Only moving replicas would end the overload.
+	NeedsCopying    State = "NeedsCopying"    // Only copying replicas to other brokers would end the overload.
 	PartitionTooHot State = "PartitionTooHot" // One partition is too busy for any broker.
 	NoRemedy        State = "NoRemedy"        // Neither leader changes nor moving replicas would help.
 	Demoted         State = "Demoted"         // The demoted brokers lead no partitions.
@@ -36,12 +36,12 @@ type Status struct {
 // survive a restart.
 type Record struct {
 	Balance, Demotion Status
-	// Demoted are the brokers that were demoted for the annotation sluice.dev/demote. A broker stays listed after it is
-	// removed from the annotation, until it has its share of the leaders back.
+	// Demoted are the brokers that were demoted because the annotation sluice.dev/demote listed them. A broker stays listed
+	// after it is removed from the annotation, until it has its share of the leaders back.
 	Demoted []int32
-	// ChangedAt is when automatic balancing last began to change leaders. If changing leaders is not enough, balancing
-	// requests a full rebalance, whose proposal the user can approve. OfferedAt is the time of that request. Both may be
-	// zero.
+	// ChangedAt is when automatic balancing last began to change leaders. OfferedAt is when balancing offered the user a
+	// full rebalance, because changing leaders was not enough. To make that offer, it requests a proposal that the user can
+	// approve. Both times may be zero.
 	ChangedAt, OfferedAt time.Time
 	// BalanceSince and DemotionSince are when Balance and Demotion entered their states. They are zero if the state was
 	// written by a release before 0.3.0.
@@ -86,6 +86,7 @@ func (r Record) Request() string {
 	if r.OfferedAt.IsZero() {
 		return ""
 	}
+	// The syntax is MODE@TEXT. The text is free, and makes this request differ from earlier ones.
 	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 

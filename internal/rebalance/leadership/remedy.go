@@ -37,14 +37,15 @@ type Remedy struct {
 // plans with the mean traffic during the imbalance, which it writes into the snapshot s.
 //
 // longTerm is the traffic over the last hours, from which a rebalance that copies replicas would be planned. Copying is
-// suggested only if the broker is overloaded in longTerm too. If longTerm is nil, the traffic during the imbalance is used.
+// suggested only if the broker was overloaded during those hours too. If longTerm is nil, the traffic during the imbalance
+// is used.
 func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, diskLimit float64) (Remedy, error) {
 	if why := cmp.Or(unstableReason(s), underReplicatedReason(s)); why != "" {
 		return Remedy{Status: Status{Waiting, why}}, nil
 	}
-	mean := i.meanTraffic()
-	before := loadsOf(s, mean, nil)
-	overloads := i.confirmedOverloads(before, loadsOf(s, i.daily.smooth(mean), nil))
+	measured := i.meanTraffic()
+	before := loadsOf(s, measured, nil)
+	overloads := i.confirmedOverloads(before, loadsOf(s, i.daily.smooth(measured), nil))
 	if len(overloads) == 0 {
 		return Remedy{Status: Status{Watching, "a broker is busier than the others, but only between their bursts or at this time of day"}}, nil
 	}
@@ -52,11 +53,11 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 		return fmt.Sprintf("broker %d had %.2f times the mean of %s from %s to %s",
 			o.broker, before.ratioToMean(o), kindNames[o.kind], formatTime(i.window.From), formatTime(i.window.To))
 	}
-	leaderPlan, err := i.planLeaders(s, mean, overloads)
+	leaderPlan, err := i.planLeaders(s, measured, overloads)
 	if err != nil {
 		return Remedy{}, err
 	}
-	after := loadsOf(s, mean, leaderPlan.Steps)
+	after := loadsOf(s, measured, leaderPlan.Steps)
 	if o, helps := firstRelievedOverload(overloads, before, after); helps {
 		why := fmt.Sprintf("%s; changing %s brings it to %.2f",
 			describe(o), words.Count(len(leaderPlan.Steps), "leader"), after.ratioToMean(o))
@@ -67,29 +68,31 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 		return Remedy{}, err
 	}
 	status := statusWithoutRemedy(s, leaderPlan, overloads[0].broker)
-	if o, helps := firstRelievedOverload(overloads, before, loadsOf(s, mean, fullPlan.Steps)); helps && status.State != PartitionTooHot {
-		if loadsOf(s, cmp.Or(longTerm, mean), nil).ratioToMean(o) <= overloadRatio-minGain {
+	if o, helps := firstRelievedOverload(overloads, before, loadsOf(s, measured, fullPlan.Steps)); helps && status.State != PartitionTooHot {
+		if loadsOf(s, cmp.Or(longTerm, measured), nil).ratioToMean(o) <= overloadRatio-minGain {
 			return Remedy{Status: Status{Uneven, "only copying replicas would even out the traffic; that is proposed when the mean of the last hours is uneven, too"}}, nil
 		}
+		// Changing leaders does not end the overload, but copying replicas does.
 		return Remedy{Status: Status{NeedsCopying, "other leaders would not even out the traffic, but copying replicas would"},
 			Why: describe(o)}, nil
 	}
 	return Remedy{Status: status, Why: describe(overloads[0])}, nil
 }
 
-// confirmedOverloads returns the overloads that are worth acting on, the worst first. mean is the brokers' mean traffic
-// during the imbalance, and smoothed is that traffic scaled toward each topic's daily mean. An overload is dropped in two
-// cases:
+// confirmedOverloads returns the overloads that are worth acting on, the worst first. measured is each broker's traffic,
+// averaged over the time of the imbalance. smoothed is that traffic scaled toward each topic's daily average. An overload is
+// dropped in two cases:
 //
-//   - The broker is not overloaded in mean. It has steady traffic, and is the busiest only between the bursts of other
-//     brokers. That is expected, because plans balance the mean.
-//   - The broker is not overloaded in smoothed, so this is only a daily peak. A peak above severeRatio is kept anyway.
-func (i *Imbalance) confirmedOverloads(mean, smoothed brokerLoads) []overload {
+//   - The broker's measured average is no overload. The broker has steady traffic, and is the busiest only between the
+//     bursts of other brokers. That is expected, because plans balance average traffic.
+//   - The broker's smoothed traffic is no overload, so this is only a daily peak. A peak above severeRatio is kept anyway.
+func (i *Imbalance) confirmedOverloads(measured, smoothed brokerLoads) []overload {
 	overloads := slices.DeleteFunc(i.overloads(), func(o overload) bool {
-		return mean.ratioToMean(o) <= overloadRatio || mean.ratioToMean(o) <= severeRatio && smoothed.ratioToMean(o) <= overloadRatio
+		return measured.ratioToMean(o) <= overloadRatio ||
+			measured.ratioToMean(o) <= severeRatio && smoothed.ratioToMean(o) <= overloadRatio
 	})
 	slices.SortFunc(overloads, func(a, b overload) int {
-		return cmp.Or(cmp.Compare(float32(mean.ratioToMean(b)), float32(mean.ratioToMean(a))),
+		return cmp.Or(cmp.Compare(float32(measured.ratioToMean(b)), float32(measured.ratioToMean(a))),
 			cmp.Compare(a.kind, b.kind), cmp.Compare(a.broker, b.broker))
 	})
 	return overloads
@@ -97,16 +100,16 @@ func (i *Imbalance) confirmedOverloads(mean, smoothed brokerLoads) []overload {
 
 // planLeaders plans a change of leaders. It first plans for the daily mean traffic, because that plan suits the whole day. If
 // that plan does not end the present imbalance, it plans for the traffic during the imbalance instead.
-func (i *Imbalance) planLeaders(s *proposal.Snapshot, mean *traffic.Measurement, overloads []overload) (*proposal.Proposal, error) {
+func (i *Imbalance) planLeaders(s *proposal.Snapshot, measured *traffic.Measurement, overloads []overload) (*proposal.Proposal, error) {
 	op := placement.Operation{Mode: placement.Leaders}
-	s.SetTraffic(i.daily.smooth(mean))
+	s.SetTraffic(i.daily.smooth(measured))
 	p, err := Reorder(s, op)
 	if err != nil {
 		return nil, err
 	}
-	s.SetTraffic(mean)
-	after := loadsOf(s, mean, p.Steps)
-	if _, helps := firstRelievedOverload(overloads, loadsOf(s, mean, nil), after); helps &&
+	s.SetTraffic(measured)
+	after := loadsOf(s, measured, p.Steps)
+	if _, helps := firstRelievedOverload(overloads, loadsOf(s, measured, nil), after); helps &&
 		max(after.peakToMean(leaderBytesIn), after.peakToMean(bytesOut)) <= overloadRatio-minGain/2 {
 		return p, nil
 	}
@@ -150,6 +153,7 @@ func Reorder(s *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, 
 		return nil, err
 	}
 	for i := range p.Steps {
+		// Union of a single list returns it sorted, so the comparison ignores the order of the replicas.
 		if step := &p.Steps[i]; len(step.LogDirs) > 0 || !slices.Equal(brokerids.Union(step.From), brokerids.Union(step.To)) {
 			return nil, fmt.Errorf("the plan of mode %s would move a replica of %s-%d, and is not used; report this as a bug",
 				op.Mode, step.Topic, step.Partition)

@@ -216,8 +216,8 @@ func unmeasuredReason(s *proposal.Snapshot, m *traffic.Measurement) string {
 	if m == nil {
 		return "there is no recent measurement of the traffic"
 	}
-	if blindSpot := m.Incomplete(); blindSpot != nil {
-		return "the measurement of the traffic is incomplete: " + blindSpot.Message
+	if failure := m.Incomplete(); failure != nil {
+		return "the measurement of the traffic is incomplete: " + failure.Message
 	}
 	missing := 0
 	for i := range s.Partitions {

@@ -98,7 +98,7 @@ func when(is bool) float64 {
 
 // The topics swing by half of their mean, each with its own hour. Every measurement of a partition has an error of
 // 15 %. Two partitions have bursts, which exceed the traffic of the whole cluster or fall into two windows of three.
-func TestLastingOverloadInAWeekOfNoisyTrafficChangesLeadersOnce(t *testing.T) {
+func TestLeadersMoveOnlyOnceWhenNoisyTrafficOverloadsABroker(t *testing.T) {
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			const topics = 15
@@ -151,7 +151,7 @@ func TestLastingOverloadInAWeekOfNoisyTrafficChangesLeadersOnce(t *testing.T) {
 
 func shifted(i int, _ time.Duration) float64 { return mib * (1 + when(i%6 == 0)) }
 
-func TestBrokerOverloadIsActedOnOnlyIfItLasts(t *testing.T) {
+func TestRemedyIsProposedOnlyWhenABrokerStaysOverloaded(t *testing.T) {
 	bursts := func(size float64, period time.Duration) rates {
 		return func(i int, at time.Duration) float64 { return mib * (1 + size*when(i%6 == 0)*burst(at, period)) }
 	}

@@ -5,9 +5,14 @@ import (
 	"slices"
 )
 
-// This file balances disk usage and replica counts. The planner lowers a cost that measures imbalance. In a sweep, it
-// visits all replicas and moves each one whose move lowers the cost by more than a fee. The fee is mostly a price times the
-// replica's size, so a high price allows only the moves that gain most per byte.
+// This file balances disk usage and replica counts. Three terms describe how:
+//
+//   - The cost measures how unbalanced the cluster is. The planner tries to lower it.
+//   - The price is what copying one byte is charged.
+//   - The fee of a move is the price times the replica's size, plus a small fixed amount.
+//
+// A sweep visits all replicas, and moves each one whose move lowers the cost by more than its fee. A high price therefore
+// allows only the moves that gain most per byte.
 //
 // A broker's share is what the broker would hold in a perfectly balanced cluster. The desired deviation is the standard
 // deviation of disk usage that counts as balanced. An added broker is a broker that the operation asks to fill.
@@ -23,9 +28,11 @@ const (
 	// data moves for a small gain. A plan at such a low price is therefore kept only if it reaches the desired balance, which
 	// rack awareness can prevent.
 	usualPrice, lowestPrice = 2, 0.5
-	// maxPriceCorrections limits the sweeps in which raisePrice searches for a plan that copies less and is still balanced.
+	// maxPriceCorrections limits the sweeps in which minimizeCopiedBytes searches for a plan that copies less and is still
+	// balanced.
 	maxPriceCorrections = 8
-	// raisePrice aims at 98.5% of the desired deviation, and stops as soon as the deviation is between 97% and 100% of it.
+	// minimizeCopiedBytes aims at 98.5% of the desired deviation, and stops as soon as the deviation is between 97% and 100%
+	// of it.
 	targetDeviationRatio, minDeviationRatio = 0.985, 0.97
 	// A broker should hold between minReplicaRatio and maxReplicaRatio times its share of the replicas.
 	minReplicaRatio, maxReplicaRatio = 2.0 / 3, 4.0 / 3
@@ -43,7 +50,7 @@ func (p *planner) balance() {
 	for range maxRounds {
 		p.markBrokersToFill()
 		if p.op.Mode == MoveTopics {
-			p.evacuateAll()
+			p.moveOffLeavingBrokersOnce()
 		}
 		p.fixRacks()
 		if !p.isBalanced() {
@@ -51,14 +58,15 @@ func (p *planner) balance() {
 		}
 		p.relieveFullDisks()
 		reordered, _ := p.chooseLeaders()
-		p.reviseLogDirs()
+		p.rechooseLogDirs()
 		moved := p.commitRound()
 		if !moved && !reordered {
 			return
 		}
-		if p.markIgnoredBrokers() {
-			p.setShares()
-			p.recount()
+		// If the round has emptied a broker that may get no replicas, the other brokers' shares grow.
+		if p.omitEmptyOutOfScopeBrokers() {
+			p.computeBrokerShares()
+			p.recountTotals()
 		}
 	}
 }
@@ -74,7 +82,7 @@ func (p *planner) commitRound() bool {
 		if !slices.Equal(part.target, part.baseline) || !slices.Equal(part.targetDirs(), part.baselineDirs()) {
 			copy(part.baseline, part.target)
 			copy(part.baselineDirs(), part.targetDirs())
-			part.moved = false
+			part.movedInRound = false
 			changed = true
 		}
 	}
@@ -85,7 +93,7 @@ func (p *planner) commitRound() bool {
 func (p *planner) balanceReplicas() {
 	before := p.saveTargets()
 	disksWereBalanced := p.disksAreBalanced()
-	if p.lowerPrice(p.isBalanced) {
+	if p.sweepAtFallingPrices(p.isBalanced) {
 		return
 	}
 	if p.disksAreBalanced() || !disksWereBalanced && p.replicasAreBalanced() {
@@ -93,28 +101,28 @@ func (p *planner) balanceReplicas() {
 	}
 	compromise := p.saveTargets()
 	p.restoreTargets(before)
-	if !p.disksAreBalanced() && !p.lowerPrice(p.disksAreBalanced) {
+	if !p.disksAreBalanced() && !p.sweepAtFallingPrices(p.disksAreBalanced) {
 		p.restoreTargets(compromise)
 	}
 }
 
-// lowerPrice sweeps with a falling price until isBalanced returns true, and reports whether that happened. Otherwise it keeps
-// only the moves that are worthwhile at usualPrice.
-func (p *planner) lowerPrice(isBalanced func() bool) (reached bool) {
+// sweepAtFallingPrices sweeps with a falling price until isBalanced returns true, and reports whether that happened.
+// Otherwise it keeps only the moves that are worthwhile at usualPrice.
+func (p *planner) sweepAtFallingPrices(isBalanced func() bool) (reached bool) {
 	usualCopyPrice := usualPrice * p.desiredDeviation
 	lowestCopyPrice := lowestPrice * p.desiredDeviation
 	_, smallest, largest := p.diskDeviation()
 	for price := 1.5 * (largest - smallest); price > usualCopyPrice; price *= priceDecay {
 		p.sweep(price)
 		if isBalanced() {
-			p.raisePrice(price, isBalanced)
+			p.minimizeCopiedBytes(price, isBalanced)
 			return true
 		}
 	}
 	for range maxSweeps {
 		moved := p.sweep(usualCopyPrice)
 		if isBalanced() {
-			p.raisePrice(usualCopyPrice, isBalanced)
+			p.minimizeCopiedBytes(usualCopyPrice, isBalanced)
 			return true
 		}
 		if moved == 0 {
@@ -125,7 +133,7 @@ func (p *planner) lowerPrice(isBalanced func() bool) (reached bool) {
 	for price := usualCopyPrice * priceDecay; price >= lowestCopyPrice; price *= priceDecay {
 		p.sweep(price)
 		if isBalanced() {
-			p.raisePrice(price, isBalanced)
+			p.minimizeCopiedBytes(price, isBalanced)
 			return true
 		}
 	}
@@ -133,9 +141,9 @@ func (p *planner) lowerPrice(isBalanced func() bool) (reached bool) {
 	return false
 }
 
-// raisePrice searches for the highest price at which the brokers are still balanced, because that moves the fewest
+// minimizeCopiedBytes searches for the highest price at which the brokers are still balanced, because that moves the fewest
 // bytes.
-func (p *planner) raisePrice(price float64, isBalanced func() bool) {
+func (p *planner) minimizeCopiedBytes(price float64, isBalanced func() bool) {
 	bestTargets := p.saveTargets()
 	fewestBytes := p.movedBytes()
 	for i := 0; i < maxPriceCorrections; i++ {
@@ -144,7 +152,9 @@ func (p *planner) raisePrice(price float64, isBalanced func() bool) {
 			break
 		}
 		priceFactor := targetDeviationRatio / max(ratio, 0.25)
-		if priceFactor < targetDeviationRatio { // The disks are out of balance again. They react slowly, so cut the price further.
+		// If the disks are out of balance again, the price was raised too far and has to fall. A small price cut restores
+		// little balance, so make the cut larger.
+		if priceFactor < targetDeviationRatio {
 			priceFactor *= math.Sqrt(priceFactor)
 		}
 		price *= priceFactor
@@ -171,8 +181,8 @@ func (p *planner) replicasAreBalanced() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		replicas := float64(b.replicas)
-		maxShare := b.maxShare * p.meanReplicas
-		if b.isDestination && (p.replicaDeficit(b) > 0 || replicas > max(maxReplicaRatio*maxShare, maxShare+2)) {
+		share := b.maxRelativeReplicas * p.meanReplicas
+		if b.isDestination && (p.replicaDeficit(b) > 0 || replicas > max(maxReplicaRatio*share, share+2)) {
 			return false
 		}
 	}
@@ -183,7 +193,7 @@ func (p *planner) replicasAreBalanced() bool {
 // share: within one replica, or at minReplicaRatio of it (minAddedRatio for an added broker).
 func (p *planner) replicaDeficit(b *broker) float64 {
 	replicas := float64(b.replicas)
-	share := b.minShare * p.meanReplicas
+	share := b.minRelativeReplicas * p.meanReplicas
 	minRatio := minReplicaRatio
 	if b.added {
 		minRatio = minAddedRatio
@@ -278,7 +288,7 @@ func (p *planner) restoreTargets(assignments []int32) {
 		part := &p.partitions[i]
 		assignments = assignments[copy(part.target, assignments):]
 		assignments = assignments[copy(part.targetDirs(), assignments):]
-		part.moved = part.modified && !slices.Equal(part.target, part.baseline)
+		part.movedInRound = part.targetWritten && !slices.Equal(part.target, part.baseline)
 	}
-	p.recount()
+	p.recountTotals()
 }

@@ -11,6 +11,9 @@ import (
 // This file explains to the user why a plan does not do everything that the operation asks. A broker is "leaving" if the
 // operation moves all replicas off it. A partition is "pinned" if its assignment cannot change. The usual cause is a replica
 // on a cordoned or unregistered broker, because Kafka refuses assignments that include such a broker.
+//
+// A topic that is excluded from balancing still moves off leaving brokers. A topic that is out of scope (Operation.Scope)
+// never moves at all.
 
 // leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
 func (p *planner) leftOutReason(part *partition) string {
@@ -31,7 +34,7 @@ func (p *planner) leftOutReason(part *partition) string {
 		switch {
 		case from.leaving:
 			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.describeMoveBlockers(part, i))
-		case p.op.Mode == Full && !part.excluded && p.violatesRackAwareness(part, i):
+		case p.op.Mode == Full && !part.excludedFromBalancing && p.violatesRackAwareness(part, i):
 			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s",
 				from.ID, from.Rack, p.describeMoveBlockers(part, i))
 		}
@@ -50,11 +53,12 @@ func (p *planner) describeMoveBlockers(part *partition, replica int) string {
 				b.ID, b.unavailableReason())
 		}
 	}
-	minPeers := p.minRackPeers(part, replica)
+	fewestOthers := p.fewestOthersInAnyRack(part, replica)
 	reasons := map[string]int{}
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		if b.leaving || b.unregistered || slices.Contains(part.target, int32(i)) || p.rackPeers(part, replica, b.rack) > minPeers {
+		if b.leaving || b.unregistered || slices.Contains(part.target, int32(i)) ||
+			p.otherReplicasInRack(part, replica, b.rack) > fewestOthers {
 			continue
 		}
 		reasons[p.refusalReason(part, b)]++
@@ -112,14 +116,14 @@ func (p *planner) describeDirBlocker(part *partition, replica int) string {
 	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, source.Path, why)
 }
 
-// findUnmet returns the brokers for which the plan falls short, each with the reason: a disk stays above the limit, an added
-// broker cannot be filled, or a log directory cannot be emptied.
-func (p *planner) findUnmet() []Unmet {
+// findBrokerProblems returns the brokers for which the plan falls short, each with the reason: a disk stays above the limit,
+// an added broker cannot be filled, or a log directory cannot be emptied.
+func (p *planner) findBrokerProblems() []Unmet {
 	switch p.op.Mode {
 	case RemoveBrokers, MoveTopics, ChangeReplicas, Leaders, DemoteBrokers, PromoteBrokers:
 		return nil // These modes report their problems by partition.
 	case RemoveDisks:
-		return p.findUnmetLogDirs()
+		return p.findLogDirProblems()
 	}
 	var out []Unmet
 	fullDisks := p.fullDisks()
@@ -172,7 +176,8 @@ func (p *planner) describeFillBlocker(b *broker) string {
 	// Name the pinned partitions as the cause only if they explain at least half of the replicas or bytes that the broker
 	// lacks. For example, if 10% of all replicas are pinned, they explain a deficit of 10% of the broker's share.
 	pinned := p.sumPinnedPartitions()
-	explainsReplicas := missingReplicas > 0 && pinned.replicas/float64(p.replicas)*b.minShare*p.meanReplicas >= missingReplicas/2
+	explainsReplicas := missingReplicas > 0 &&
+		pinned.replicas/float64(p.replicas)*b.minRelativeReplicas*p.meanReplicas >= missingReplicas/2
 	explainsBytes := missingBytes > 0 && pinned.bytes/p.bytes*p.meanUsage/b.usagePerByte >= missingBytes/2
 	if pinned.blocker == nil || !explainsReplicas && !explainsBytes {
 		return ""
@@ -193,7 +198,7 @@ type pinnedTotals struct {
 func (p *planner) sumPinnedPartitions() (totals pinnedTotals) {
 	for i := range p.partitions {
 		part := &p.partitions[i]
-		if !part.pinned || part.excluded {
+		if !part.pinned || part.excludedFromBalancing {
 			continue
 		}
 		totals.partitions++
@@ -216,9 +221,9 @@ func (b *broker) unblockRemedy() string {
 	return cmp.Or(b.Remedy, "end the cordon, or remove that broker first")
 }
 
-// findUnmetLogDirs returns an entry for each log directory in Operation.Disks that cannot be emptied at all. There are three
+// findLogDirProblems returns an entry for each log directory in Operation.Disks that cannot be emptied at all. There are three
 // causes: the broker is not registered, it has only one log directory, or it has no directory with that path.
-func (p *planner) findUnmetLogDirs() []Unmet {
+func (p *planner) findLogDirProblems() []Unmet {
 	var out []Unmet
 	for _, id := range slices.Sorted(maps.Keys(p.op.Disks)) {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id && !b.unregistered })

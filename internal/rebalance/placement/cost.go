@@ -6,9 +6,12 @@ import "slices"
 // visits all replicas and moves each one whose move lowers the cost by more than a fee for the copy. This file computes
 // what adding or removing one replica does to that cost. The package comment has the whole model.
 
-// feePerMove, divided by the mean number of replicas per broker, is the fixed part of a move's fee. Even the move of an empty
-// replica pays that part.
-const feePerMove = 0.006
+// fixedFeeFactor sets the fixed part of a move's fee, which is this factor divided by the mean number of replicas per broker.
+// Even the move of an empty replica pays that part.
+const fixedFeeFactor = 0.006
+
+// noPosition stands for the position of a new replica, which is not in the partition's assignment yet.
+const noPosition = -1
 
 // costCurve is the cost of adding a replica to a broker, as a quadratic function of the replica's size in bytes. The fields
 // are the function's coefficients.
@@ -26,7 +29,7 @@ type brokerCost struct {
 // updateCost recomputes the cost curve of the broker with index i from the bytes and replicas that it now holds.
 func (p *planner) updateCost(i int32) {
 	b := &p.brokers[i]
-	curve := &p.costs[i]
+	curve := &p.brokerCosts[i]
 	curve.square = p.diskWeight * b.usagePerByte * b.usagePerByte
 	curve.slope = p.diskWeight * 2 * b.usagePerByte * (float64(b.bytes)*b.usagePerByte - p.meanUsage)
 	curve.base = p.replicaWeight * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
@@ -35,9 +38,9 @@ func (p *planner) updateCost(i int32) {
 // balanceGain returns how much the cost of uneven disk usage and replica counts falls if a replica leaves a
 // broker.
 func (p *planner) balanceGain(part *partition, from int32) float64 {
-	curve := &p.costs[from]
+	curve := &p.brokerCosts[from]
 	bytes := float64(part.bytes)
-	return bytes*(curve.slope-curve.square*bytes) + curve.base - p.replicaCostStep
+	return bytes*(curve.slope-curve.square*bytes) + curve.base - p.costIncreasePerReplica
 }
 
 // canTakeReplica reports whether a broker can take a replica of the partition. The broker must stay within its disk limit,
@@ -58,26 +61,29 @@ func (p *planner) canTakeReplica(part *partition, to int32) bool {
 // cheapestInRack returns the broker of rack r on which a new replica of the partition fits and costs least, and that cost. It
 // returns -1 if no broker costs less than costToBeat.
 func (p *planner) cheapestInRack(part *partition, r int, costToBeat float64) (to int32, cost float64) {
-	return p.cheapestWithoutSkew(part, -1, r, costToBeat)
+	// A new replica has no position in the assignment yet, so it is not the leader and cannot cause leader skew.
+	return p.cheapestWithoutLeaderSkew(part, noPosition, r, costToBeat)
 }
 
-// cheapestWithoutSkew is like cheapestInRack, but for an existing replica, given by its position in the assignment. If that
-// replica is the preferred leader, the brokers that would then lead too many partitions of the topic are skipped.
-func (p *planner) cheapestWithoutSkew(part *partition, replica, r int, costToBeat float64) (to int32, cost float64) {
+// cheapestWithoutLeaderSkew is like cheapestInRack, but for an existing replica, given by its position in the assignment. If that
+// replica is the preferred leader, it avoids leader skew: it skips the brokers that would then lead too many partitions of
+// the topic.
+func (p *planner) cheapestWithoutLeaderSkew(part *partition, replica, r int, costToBeat float64) (to int32, cost float64) {
 	to = -1
 	cost = costToBeat
 	bytes := float64(part.bytes)
-	// Crowding is the cost of spreading a topic unevenly. Its lower bound rules out most brokers before it is computed.
+	// The crowding cost penalizes spreading a topic's replicas unevenly over the brokers. Most brokers are too expensive
+	// even with the lowest possible crowding cost, so their exact crowding cost is not computed.
 	minCrowding := p.topics[part.topic].minCrowding
 	for i := p.racks[r].first; i < p.racks[r].end; i++ {
-		if c := p.costs[i].forSize(bytes); c+minCrowding < cost {
-			c += p.addedCrowding(part, i)
+		if c := p.brokerCosts[i].forSize(bytes); c+minCrowding < cost {
+			c += p.addedCrowdingCost(part, i)
 			if c < cost && p.canTakeReplica(part, i) && !p.addsLeaderSkew(part, replica, i) {
 				to = i
 				cost = c
 			}
 		}
 	}
-	p.evaluations += int(p.racks[r].end - p.racks[r].first)
+	p.effortForTests += int(p.racks[r].end - p.racks[r].first)
 	return to, cost
 }

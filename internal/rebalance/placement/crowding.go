@@ -58,11 +58,11 @@ type topic struct {
 	partitions []*partition
 	replicas   int
 	bytes      float64
-	// excluded reports that only the replicas on brokers that are being emptied may move. movable reports that at least one
-	// replica may move.
-	excluded, movable bool
-	// outOfScope reports that Operation.Scope excludes the topic. Its replicas stay even on brokers and disks that are
-	// being emptied.
+	// excludedFromBalancing reports that the topic's replicas move only off brokers that are being emptied, and never for
+	// balance. movable reports that at least one replica may move.
+	excludedFromBalancing, movable bool
+	// outOfScope is stricter than excludedFromBalancing: Operation.Scope forbids any change of the topic, so its replicas
+	// stay even on brokers and disks that are being emptied.
 	outOfScope bool
 }
 
@@ -94,7 +94,7 @@ func (p *planner) markBrokersToFill() {
 	anyNeedsFilling := false
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.needsFilling = b.isDestination && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minShare*p.meanReplicas)
+		b.needsFilling = b.isDestination && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minRelativeReplicas*p.meanReplicas)
 		anyNeedsFilling = anyNeedsFilling || b.needsFilling
 	}
 	for i := range p.topics {
@@ -105,7 +105,7 @@ func (p *planner) markBrokersToFill() {
 			t.minPerBroker = int32(t.meanReplicas)
 		}
 	}
-	p.updateMinCrowding()
+	p.updateMinCrowdingCosts()
 }
 
 // topicCrowding returns the cost of one more replica of topic t on a broker that has replicasHeld of them so far. The cost is
@@ -115,16 +115,16 @@ func (p *planner) topicCrowding(t *topic, brokerIndex, replicasHeld int32, slope
 	newCount := float64(replicasHeld + 1)
 	switch {
 	case replicasHeld >= t.maxPerBroker:
-		return p.crowdingCost + slope*max(0, newCount-(t.meanReplicas*b.maxShare*maxTopicRatio+topicReplicaSlack))
-	case b.needsFilling && newCount <= t.meanReplicas*b.minShare:
-		share := t.meanReplicas * b.minShare
+		return p.crowdingCost + slope*max(0, newCount-(t.meanReplicas*b.maxRelativeReplicas*maxTopicRatio+topicReplicaSlack))
+	case b.needsFilling && newCount <= t.meanReplicas*b.minRelativeReplicas:
+		share := t.meanReplicas * b.minRelativeReplicas
 		return -t.slope*(share-newCount+1) - (t.copySlope-t.slope)*max(0, sizeRewardRatio*share-newCount)
 	}
 	return 0
 }
 
-// replicaCrowding returns topicCrowding for a replica of a partition. The slope depends on whether the replica has
-// to be copied.
+// replicaCrowding returns topicCrowding for a replica of a partition. The slope depends on whether the replica has to be
+// copied. No copy is needed if the broker is in part.baseline, the assignment before the planner's current round of moves.
 func (p *planner) replicaCrowding(part *partition, brokerIndex, replicasHeld int32) float64 {
 	t := &p.topics[part.topic]
 	if slices.Contains(part.baseline, brokerIndex) {
@@ -133,8 +133,8 @@ func (p *planner) replicaCrowding(part *partition, brokerIndex, replicasHeld int
 	return p.topicCrowding(t, brokerIndex, replicasHeld, t.copySlope)
 }
 
-// crowdingGain returns how much crowding cost is saved if a replica leaves a broker.
-func (p *planner) crowdingGain(part *partition, from int32) float64 {
+// savedCrowdingCost returns how much crowding cost is saved if a replica leaves a broker.
+func (p *planner) savedCrowdingCost(part *partition, from int32) float64 {
 	if t := &p.topics[part.topic]; t.replicasByBroker != nil &&
 		(t.replicasByBroker[from] <= t.minPerBroker || t.replicasByBroker[from] > t.maxPerBroker) {
 		return p.replicaCrowding(part, from, t.replicasByBroker[from]-1)
@@ -142,8 +142,8 @@ func (p *planner) crowdingGain(part *partition, from int32) float64 {
 	return 0
 }
 
-// addedCrowding returns the crowding cost of adding a replica to a broker.
-func (p *planner) addedCrowding(part *partition, to int32) float64 {
+// addedCrowdingCost returns the crowding cost of adding a replica to a broker.
+func (p *planner) addedCrowdingCost(part *partition, to int32) float64 {
 	if t := &p.topics[part.topic]; t.replicasByBroker != nil &&
 		(t.replicasByBroker[to] < t.minPerBroker || t.replicasByBroker[to] >= t.maxPerBroker) {
 		return p.replicaCrowding(part, to, t.replicasByBroker[to])
@@ -162,9 +162,9 @@ func (p *planner) countTopicReplicas(t *topic, b, delta int32) {
 	}
 }
 
-// updateMinCrowding recomputes minCrowding for each topic. Between two calls, moves only ever lower minCrowding, so it
+// updateMinCrowdingCosts recomputes minCrowding for each topic. Between two calls, moves only ever lower minCrowding, so it
 // remains a valid lower bound but drifts away from the real minimum.
-func (p *planner) updateMinCrowding() {
+func (p *planner) updateMinCrowdingCosts() {
 	for i := range p.topics {
 		t := &p.topics[i]
 		if t.minPerBroker == 0 {

@@ -51,7 +51,7 @@ func TestBrokerAddedToAClusterOf300GetsItsShareOfData(t *testing.T) {
 	}
 }
 
-func TestReplicaCountsAreBalancedEvenIfDiskUsageAlreadyIs(t *testing.T) {
+func TestPlanBalancesReplicaCountsWhenDisksAreEquallyFull(t *testing.T) {
 	w := world{inRacks("", "", "", ""), inTurn("rest", 2024, 1, gigabyte/10, 1, 2, 3, 4), placement.Operation{Mode: placement.Full}}
 	for i := range 1500 {
 		w.partitions = append(w.partitions, inTurn(fmt.Sprint("idle", i), 1, 1, 0, 1)...)
@@ -76,7 +76,7 @@ func TestBrokerWithoutARackIsNotPreferredForReplicas(t *testing.T) {
 	}
 }
 
-func TestAddedBrokerThatDoesNotGetItsShareIsReported(t *testing.T) {
+func TestPlanExplainsWhyAnAddedBrokerGetsTooFewReplicas(t *testing.T) {
 	const frozen = "it does not get its share: Kafka refuses any change of 30 of the partitions, such as those with a replica on broker 2, which is "
 	everywhere := inTurn("a", 30, 2, gigabyte, 1, 2)
 	for name, tc := range map[string]struct {

@@ -10,8 +10,9 @@ import (
 // replicas, so that another broker becomes the preferred leader.
 
 // markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over, so that
-// replaceLeaders gives them a new leader. Besides DemoteBrokers, the modes Leaders and Full do this too. Kafka does not know
-// of a demotion, so it keeps making the demoted broker a leader in new topics.
+// replaceLeaders gives them a new leader. This is needed not only in the mode DemoteBrokers, but also whenever the leaders
+// (mode Leaders) or the whole cluster (mode Full) are balanced. Kafka does not know of a demotion, so it keeps making the
+// demoted broker a leader in new topics.
 func (p *planner) markDemotedLeaders() {
 	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != Leaders && p.op.Mode != Full {
 		return
@@ -21,7 +22,7 @@ func (p *planner) markDemotedLeaders() {
 		if p.demotedLeader(part) != nil && p.mayReorder(part) &&
 			slices.ContainsFunc(part.target, func(b int32) bool { return p.brokers[b].acceptsLeaders() && !p.isOutOfSync(part, b) }) {
 			part.leaderDemoted = true
-			part.needsLeader = true
+			part.needsNewLeader = true
 		}
 	}
 }
@@ -46,14 +47,17 @@ func (p *planner) hasIdlePromotedBroker() bool {
 	return p.op.Mode == PromoteBrokers && slices.ContainsFunc(p.brokers, func(b broker) bool { return b.inOperation && b.leaders == 0 })
 }
 
-// isOutOfSync reports whether a broker has an existing replica outside the ISR, which Kafka would not elect.
+// isOutOfSync reports whether a broker has an existing replica outside the ISR, which Kafka would not elect. A replica
+// counts as existing if the broker holds it in Kafka (part.current), and no earlier round of planning has moved it away.
+// part.baseline is the assignment that those rounds have produced.
 func (p *planner) isOutOfSync(part *partition, b int32) bool {
 	return part.underReplicated && slices.Contains(part.baseline, b) && p.isCurrentReplica(part, b) && !p.inISR(part, b)
 }
 
-// hasOtherEligibleLeader reports whether a partition would still have a replica that may lead after one of its replicas moves
-// to a demoted broker. That normally takes two such replicas, because either could be the one that moves. One is enough if
-// the replica that moves is on a broker that is being emptied. The mode ChangeReplicas moves no replica, so it needs none.
+// hasOtherEligibleLeader reports whether a partition would still have a replica that may lead after one of its replicas
+// moves to a demoted broker. The partition normally needs two replicas that may lead, because one of them could be the
+// replica that moves. One is enough if the replica that moves is on a broker that is being emptied. The mode ChangeReplicas
+// moves no replica, so it needs none.
 func (p *planner) hasOtherEligibleLeader(part *partition) bool {
 	eligible := 0
 	for _, b := range part.target {
@@ -72,7 +76,8 @@ func (p *planner) orderFollowers() {
 		part := &p.partitions[i]
 		hasBrokerToDemote := p.op.Mode == DemoteBrokers && p.mayReorder(part) &&
 			slices.ContainsFunc(part.target, func(b int32) bool { return p.brokers[b].inOperation })
-		if !part.modified && !hasBrokerToDemote {
+		// A target that was written to may equal the assignment in Kafka again. Only isChanged compares the two.
+		if !part.targetWritten && !hasBrokerToDemote {
 			continue
 		}
 		// A new replica has the index -1, which as a uint sorts last.
@@ -102,7 +107,7 @@ func (p *planner) describeDemotionBlocker(part *partition) string {
 	}
 	why := "no other replica is in sync on a broker that may lead; wait until one is, or demote fewer brokers"
 	switch blockerIndex := slices.IndexFunc(part.target, func(b int32) bool { return p.brokers[b].blocksReassignments() }); {
-	case part.excluded:
+	case part.excludedFromBalancing:
 		why = reasonTopicOutOfScope
 	case len(part.target) == 1:
 		why = "it has no other replica; raise its replication factor, or move it to another broker"

@@ -18,7 +18,9 @@ func (p *planner) setDiskLimits() {
 	}
 	for i := range p.brokers {
 		b := &p.brokers[i]
+		// b.Other is the size of the data that is not replicas, and b.Sharing is the number of log directories on the disk.
 		b.hardByteLimit = byteLimit(b.Capacity, b.Other, b.bytes, b.Sharing)
+		// The planner checks byteLimit, which a broker removal lowers for its first attempt. hardByteLimit never changes.
 		b.byteLimit = b.hardByteLimit
 		for j := range b.dirs {
 			d := &b.dirs[j]

@@ -3,9 +3,9 @@
 //
 // # Constraints
 //
-// Some rules are never traded for balance. A replica moves only to a broker that runs, is not cordoned, is in scope,
-// and stays below the disk limit. A move for balance never reduces rack awareness. A partition does not change if
-// Kafka would refuse its target assignment. Plan.LeftOut and Plan.Unmet report what these rules prevent.
+// Some rules are never traded for balance. A replica moves only to a broker that runs, is not cordoned, is allowed by
+// Operation.Scope, and stays below the disk limit. A move for balance never reduces rack awareness. A partition does not
+// change if Kafka would refuse its target assignment. Plan.LeftOut and Plan.Unmet report what these rules prevent.
 //
 // # Cost model
 //
@@ -19,9 +19,10 @@
 // a broker holds too many replicas of the topic, or a new broker holds too few (crowding.go).
 //
 // Each move has a fee, which is the replica's size times a price per byte, plus a small fixed amount. A sweep is one pass
-// over the replicas, from the largest to the smallest. It moves a replica to the broker where the replica costs least, if the
-// cost falls by more than the fee (optimize.go). The price starts high and falls until the cluster is balanced, so the moves
-// that gain most per byte come first. The price then rises again as far as the balance allows, which undoes needless moves
+// over the replicas, from the largest to the smallest. It moves a replica to the broker where the replica costs least, if
+// the cost falls by more than the fee (optimize.go). The price starts high and falls until the cluster is balanced, so the
+// moves that gain most per byte come first. Then the price rises again, as long as the cluster stays balanced. A replica
+// that returns to its original broker gets its fee back, so a higher price makes the least useful moves worth undoing
 // (balance.go).
 //
 // # Phases
@@ -48,7 +49,9 @@
 //
 // If the partitions have measured traffic, the planner first makes the changes that the operation requires. A search then
 // replaces phase 2 and the balancing in phase 4 (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic.
-// The search adds two terms to the cost. The second term is added once for each of the three fields of Traffic:
+// The search adds two terms to the cost. The second term is added once for each kind of traffic: all bytes in, bytes in from
+// producers, and bytes out. Each broker has a traffic limit, normally TrafficAim times the mean, and a weight that grows
+// while the broker exceeds that limit:
 //
 //	  leaderWeight · Σ (leaders / mean − 1)²
 //	+ Σ weight of the broker · (traffic above its limit / mean)²

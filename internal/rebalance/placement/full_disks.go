@@ -49,11 +49,12 @@ func (p *planner) relieveFullDisks() {
 func (p *planner) relieveWithFewestBytes() {
 	for changed := true; changed; {
 		p.relieveFullDisks()
-		changed = p.reviseLogDirs()
+		changed = p.rechooseLogDirs()
 		for _, part := range p.movablePartitions {
+			// part.baseline is the assignment before the moves.
 			for i, origin := range part.baseline {
 				if destination := part.target[i]; destination != origin && p.canTakeReplica(part, origin) &&
-					p.rackPeers(part, i, p.brokers[origin].rack) <= p.rackPeers(part, i, p.brokers[destination].rack) {
+					p.otherReplicasInRack(part, i, p.brokers[origin].rack) <= p.otherReplicasInRack(part, i, p.brokers[destination].rack) {
 					p.moveReplica(part, i, origin)
 					changed = true
 				}
@@ -111,20 +112,21 @@ func (p *planner) relieveDisk(disk fullDisk, relocate relocateFunc) (moved bool)
 	replicas := p.movableReplicasOn(disk)
 	allowedOvershoot := int64(maxOvershoot * float64(p.excessBytes(disk)))
 	for excess := p.excessBytes(disk); excess > 0; excess = p.excessBytes(disk) {
-		// Choose between two replicas: "covering" is the smallest that would remove the whole excess, and "next" is the
-		// largest that would not. The covering replica wins if it overshoots only a little, or if starting with the other
+		// Choose between two replicas: "covering" is the smallest that would remove the whole excess, and "partial" is the
+		// largest that would not. The covering replica wins if it overshoots only a little, or if starting with the partial
 		// replica would copy at least as much.
 		covering := firstThatFits(replicas, smallestAtLeast(replicas, excess), -1, -1, relocate)
-		next := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, relocate)
-		if next < 0 || covering >= 0 &&
-			replicas[covering].part.bytes <= max(excess+allowedOvershoot, bytesMovedWith(replicas, next, excess)) {
-			next = covering
+		partial := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, relocate)
+		chosen := partial
+		if partial < 0 || covering >= 0 &&
+			replicas[covering].part.bytes <= max(excess+allowedOvershoot, bytesMovedStartingWith(replicas, partial, excess)) {
+			chosen = covering
 		}
-		if next < 0 {
+		if chosen < 0 {
 			return moved
 		}
-		relocate(&replicas[next], true)
-		replicas = slices.Delete(replicas, next, next+1)
+		relocate(&replicas[chosen], true)
+		replicas = slices.Delete(replicas, chosen, chosen+1)
 		moved = true
 	}
 	return moved
@@ -136,12 +138,12 @@ func smallestAtLeast(replicas []diskReplica, bytes int64) int {
 	return sort.Search(len(replicas), func(i int) bool { return replicas[i].part.bytes < bytes }) - 1
 }
 
-// bytesMovedWith returns how many bytes leave the disk if the replica at index next moves, followed by the smallest replica
-// that covers the rest of the excess. It returns 0 if no single replica covers the rest.
-func bytesMovedWith(replicas []diskReplica, next int, excess int64) int64 {
-	bytes := replicas[next].part.bytes
+// bytesMovedStartingWith returns how many bytes leave the disk if the replica at index first moves, followed by the smallest
+// replica that covers the rest of the excess. It returns 0 if no single replica covers the rest.
+func bytesMovedStartingWith(replicas []diskReplica, first int, excess int64) int64 {
+	bytes := replicas[first].part.bytes
 	covering := smallestAtLeast(replicas, excess-bytes)
-	if covering == next {
+	if covering == first {
 		covering--
 	}
 	if covering < 0 {
@@ -198,9 +200,9 @@ func firstThatFits(replicas []diskReplica, from, end, step int, relocate relocat
 func (p *planner) cheapestDestination(part *partition, replica int) int32 {
 	to := int32(-1)
 	lowestCost := infinite
-	ownRackPeers := p.rackPeers(part, replica, p.brokers[part.target[replica]].rack)
+	othersInOwnRack := p.otherReplicasInRack(part, replica, p.brokers[part.target[replica]].rack)
 	for r := range p.racks {
-		if p.rackPeers(part, replica, int32(r)) > ownRackPeers {
+		if p.otherReplicasInRack(part, replica, int32(r)) > othersInOwnRack {
 			continue
 		}
 		if b, cost := p.cheapestInRack(part, r, lowestCost); b >= 0 {

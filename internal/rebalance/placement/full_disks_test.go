@@ -67,7 +67,7 @@ func (w world) full(b placement.Broker) []string {
 	return out
 }
 
-func TestRelieveModeMovesReplicasOnlyOffFullDisks(t *testing.T) {
+func TestFreeingDiskSpaceMovesReplicasOnlyOffFullDisks(t *testing.T) {
 	within, between := 0, 0
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		if w.op.Mode != placement.Relieve {

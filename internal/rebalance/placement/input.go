@@ -34,9 +34,9 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := p.addPartitions(partitions, index); err != nil {
 		return nil, err
 	}
-	p.markIgnoredBrokers()
-	p.setShares()
-	p.recount()
+	p.omitEmptyOutOfScopeBrokers()
+	p.computeBrokerShares()
+	p.recountTotals()
 	p.setDiskLimits()
 	if op.Mode == ChangeReplicas {
 		return p, p.checkPlanningEffort()
@@ -67,10 +67,10 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 		}
 	}
 	p.sortByRack()
-	p.costs = make([]brokerCost, len(p.brokers))
+	p.brokerCosts = make([]brokerCost, len(p.brokers))
 	for i := range p.brokers {
-		p.costs[i].rack = p.brokers[i].rack
-		p.costs[i].leaving = p.brokers[i].leaving
+		p.brokerCosts[i].rack = p.brokers[i].rack
+		p.brokerCosts[i].leaving = p.brokers[i].leaving
 		indexByID[p.brokers[i].ID] = int32(i)
 	}
 	return indexByID, nil
@@ -171,7 +171,12 @@ type indexedPartition struct {
 	first, end int32
 }
 
-// addPartitions numbers the topics, and puts the partitions in the order in which they are planned, the largest first.
+// addPartitions numbers the topics, and puts the partitions in the order in which they are planned, the largest first. It
+// also records what may not change:
+//
+//   - A topic that is excludedFromBalancing moves only off the brokers that are being emptied.
+//   - A topic that is outOfScope (Operation.Scope) never moves.
+//   - A pinned partition never changes, because its topic is out of scope or Kafka would refuse to reassign it.
 func (p *planner) addPartitions(partitions []Partition, indexByID map[int32]int32) error {
 	byName := make([]*Partition, len(partitions))
 	for i := range partitions {
@@ -188,7 +193,9 @@ func (p *planner) addPartitions(partitions []Partition, indexByID map[int32]int3
 	for i, in := range byName {
 		if i == 0 || in.Topic != byName[i-1].Topic {
 			outOfScope := !p.topicInScope(in.Topic)
-			p.topics = append(p.topics, topic{excluded: outOfScope || slices.Contains(p.op.ExcludedTopics, in.Topic), outOfScope: outOfScope})
+			p.topics = append(p.topics, topic{
+				excludedFromBalancing: outOfScope || slices.Contains(p.op.ExcludedTopics, in.Topic), outOfScope: outOfScope,
+			})
 		} else if in.ID == byName[i-1].ID {
 			return fmt.Errorf("partition %s-%d is given twice", in.Topic, in.ID)
 		}
@@ -216,7 +223,7 @@ func (p *planner) addPartitions(partitions []Partition, indexByID map[int32]int3
 	for i, n := range indexed {
 		part := &p.partitions[i]
 		t := &p.topics[n.topic]
-		*part = partition{current: byName[n.index], topic: n.topic, excluded: t.excluded,
+		*part = partition{current: byName[n.index], topic: n.topic, excludedFromBalancing: t.excludedFromBalancing,
 			pinned: t.outOfScope, underReplicated: n.underReplicated, bytes: n.bytes}
 		topicPartitions[n.index] = part
 		assignments = p.initAssignments(part, assignments, replicas[n.first:n.end])

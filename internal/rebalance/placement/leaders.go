@@ -21,8 +21,10 @@ func (p *planner) chooseLeaders() (changed, moved bool) {
 	p.shareLeadersWithNewBrokers()
 	skewedTopics := p.topicsToSpread()
 	for range maxRounds {
-		skewedTopics = slices.DeleteFunc(skewedTopics, p.spreadLeaders)
-		// Balancing the counts may make it possible to fix a topic that is still skewed.
+		// Try to fix each topic, and keep only the topics that are still skewed.
+		skewedTopics = slices.DeleteFunc(skewedTopics, p.tryRemoveLeaderSkew)
+		// Balancing the counts may make it possible to fix a topic that is still skewed. The mode Relieve only frees space
+		// on full disks, so it does not balance the counts.
 		if p.op.Mode == Relieve || !p.balanceLeaders() || len(skewedTopics) == 0 {
 			break
 		}
@@ -36,19 +38,19 @@ func (p *planner) replaceLeaders() {
 	var pending []*partition
 	for i := range p.partitions {
 		part := &p.partitions[i]
-		part.needsLeader = part.needsLeader && !p.canKeepLeader(part)
-		if part.needsLeader {
+		part.needsNewLeader = part.needsNewLeader && !p.canKeepLeader(part)
+		if part.needsNewLeader {
 			p.countLeader(part, -1)
 			part.leaderUncounted = true
 			pending = append(pending, part)
 		}
 	}
 	for _, part := range pending {
-		to := p.replicaWithFewestLeaders(part, true)
+		to := p.leastLoadedLeaderCandidate(part, true)
 		if to < 0 {
-			to = p.replicaWithFewestLeaders(part, false)
+			to = p.leastLoadedLeaderCandidate(part, false)
 		}
-		part.needsLeader = false
+		part.needsNewLeader = false
 		part.leaderUncounted = false
 		p.countLeader(part, 1)
 		p.setPreferredLeader(part, to)
@@ -62,10 +64,10 @@ func (p *planner) canKeepLeader(part *partition) bool {
 	return p.isCurrentReplica(part, b) && (!p.brokers[b].outOfScope && !p.hasDemoted || p.mayLead(part, b))
 }
 
-// replicaWithFewestLeaders returns the position of the replica whose broker leads the fewest partitions of the topic. On a
+// leastLoadedLeaderCandidate returns the position of the replica whose broker leads the fewest partitions of the topic. On a
 // tie, the broker with the fewest leaders overall wins. With existingOnly, replicas that still have to be copied are
 // skipped. It returns -1 if no replica may lead.
-func (p *planner) replicaWithFewestLeaders(part *partition, existingOnly bool) int {
+func (p *planner) leastLoadedLeaderCandidate(part *partition, existingOnly bool) int {
 	best := -1
 	fewestLeaders := int32(0)
 	for i, b := range part.target {
@@ -86,8 +88,8 @@ func (p *planner) replicaWithFewestLeaders(part *partition, existingOnly bool) i
 //
 //   - direct changes, from a broker above the mean to a broker below it, that also spread a topic more evenly;
 //   - the other direct changes;
-//   - indirect changes, for which it is enough that one of the two brokers is outside leaderRange. A further change may
-//     have to pass the leader on.
+//   - indirect changes, for which it is enough that one of the two brokers is outside leaderRange. For example, broker A
+//     leads too many partitions and gives one to B, which is at the mean. B can then give another partition to C.
 func (p *planner) balanceLeaders() (changed bool) {
 	minLeaders, maxLeaders := p.leaderRange()
 	mean := int(p.meanLeaders)
@@ -148,7 +150,7 @@ func (p *planner) transferLeaders(isWorthwhile func(from, to int) bool, minTopic
 				leadersToBeat = toLeaders
 			}
 		}
-		if to > 0 && !part.excluded && p.mayReorder(part) {
+		if to > 0 && !part.excludedFromBalancing && p.mayReorder(part) {
 			p.setPreferredLeader(part, to)
 			changed = true
 		}
@@ -160,7 +162,7 @@ func (p *planner) transferLeaders(isWorthwhile func(from, to int) bool, minTopic
 // if it still has a replica on a broker that is being emptied. A partition of an excluded topic may be reordered only if
 // one of its replicas moves anyway.
 func (p *planner) mayReorder(part *partition) bool {
-	return !part.pinned && !p.hasLeavingReplica(part) && (!part.excluded || part.moved)
+	return !part.pinned && !p.hasLeavingReplica(part) && (!part.excludedFromBalancing || part.movedInRound)
 }
 
 func (b *broker) acceptsLeaders() bool { return !b.noNewLeaders }
@@ -202,7 +204,7 @@ func (part *partition) swap(i, j int) {
 			list[i], list[j] = list[j], list[i]
 		}
 	}
-	part.modified = true
+	part.targetWritten = true
 }
 
 // countLeader adds a partition to the counts of its preferred leader, or subtracts it if sign is -1.

@@ -7,6 +7,9 @@ import (
 
 // This file chooses the log directory of each replica on brokers with several log directories (JBOD). Directories and brokers
 // are indexes into the planner's slices, and the argument replica is a position in a partition's assignment.
+//
+// A partition has three assignments. part.current is the one in Kafka, and part.target is the one planned so far. Planning
+// runs in rounds, and part.baseline is the assignment at the start of the current round.
 
 // noDir takes the place of the index of a replica's log directory if the broker has only one directory, or if the replica's
 // directory is unknown.
@@ -43,7 +46,7 @@ func (d *logDir) unavailableReason() string {
 	return ""
 }
 
-// diskUsage returns the fraction of the disk that is used, including data other than replicas.
+// diskUsage returns the fraction of the disk that is used, including data other than replicas (d.Other).
 func (d *logDir) diskUsage() float64 { return float64(d.bytes+d.Other) / float64(d.Capacity) }
 
 func (d *logDir) add(bytes, replicas int64) {
@@ -129,9 +132,9 @@ func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 	return best
 }
 
-// moveDir updates the log directories for a replica that moves to another broker: it takes the replica out of its directory,
-// and puts it into a directory of the new broker.
-func (p *planner) moveDir(part *partition, replica int, to int32) {
+// moveToDirOnBroker updates the log directories for a replica that moves to another broker: it takes the replica out of its
+// directory, and puts it into a directory of the new broker.
+func (p *planner) moveToDirOnBroker(part *partition, replica int, to int32) {
 	dirs := part.targetDirs()
 	if d := dirs[replica]; d != noDir {
 		p.brokers[part.target[replica]].dirs[d].add(-part.bytes, -1)
@@ -143,9 +146,9 @@ func (p *planner) moveDir(part *partition, replica int, to int32) {
 	}
 }
 
-// reviseLogDirs chooses the log directories of the new replicas again. The first choice was made one replica at a time,
+// rechooseLogDirs chooses the log directories of the new replicas again. The first choice was made one replica at a time,
 // without knowing which other replicas the broker would get. It reports whether any directory changed.
-func (p *planner) reviseLogDirs() (changed bool) {
+func (p *planner) rechooseLogDirs() (changed bool) {
 	if !p.hasJBOD {
 		return false
 	}
@@ -154,7 +157,7 @@ func (p *planner) reviseLogDirs() (changed bool) {
 		for i := range p.partitions {
 			part := &p.partitions[i]
 			for j, d := range part.targetDirs() {
-				changedInPass = d != noDir && p.reviseLogDir(part, j) || changedInPass
+				changedInPass = d != noDir && p.rechooseLogDir(part, j) || changedInPass
 			}
 		}
 		if !changedInPass {
@@ -165,9 +168,9 @@ func (p *planner) reviseLogDirs() (changed bool) {
 	return changed
 }
 
-// reviseLogDir chooses the log directory of one replica again, and reports whether it changed. A replica that the broker
+// rechooseLogDir chooses the log directory of one replica again, and reports whether it changed. A replica that the broker
 // already has in Kafka returns to the directory that it has there, if it fits.
-func (p *planner) reviseLogDir(part *partition, replica int) bool {
+func (p *planner) rechooseLogDir(part *partition, replica int) bool {
 	b := part.target[replica]
 	oldDir := part.targetDirs()[replica]
 	dirs := p.brokers[b].dirs

@@ -13,16 +13,16 @@ import (
 // the least imbalance. It returns the broker's index, or -1 if no broker can take the replica.
 func (p *planner) brokerForNewReplica(part *partition) int32 {
 	to := int32(-1)
-	fewestPeers := len(part.target) + 1
+	fewestInRack := len(part.target) + 1
 	lowestCost := infinite
 	for r := range p.racks {
-		peers := p.rackPeers(part, -1, int32(r))
-		if peers > fewestPeers {
+		inRack := p.otherReplicasInRack(part, noPosition, int32(r))
+		if inRack > fewestInRack {
 			continue
 		}
-		if b, cost := p.cheapestInRack(part, r, infinite); b >= 0 && (peers < fewestPeers || cost < lowestCost) {
+		if b, cost := p.cheapestInRack(part, r, infinite); b >= 0 && (inRack < fewestInRack || cost < lowestCost) {
 			to = b
-			fewestPeers = peers
+			fewestInRack = inRack
 			lowestCost = cost
 		}
 	}
@@ -40,6 +40,7 @@ func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 		replicaIDs = append(replicaIDs, p.brokers[b].ID)
 	}
 	slices.Sort(replicaIDs)
+	// The last argument lists the IDs of these brokers, as in "only 2 hold a replica or can take one [0 1]".
 	why := fmt.Sprintf("a replication factor of %d needs as many brokers, and only %d hold a replica or can take one %v",
 		factor, len(replicaIDs), replicaIDs)
 	descriptionByID, reasons := map[int32]string{}, map[string]int{}

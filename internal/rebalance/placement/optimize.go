@@ -7,6 +7,9 @@ import "slices"
 // baseline, the assignment at the start of the current round of planning. A replica that returns to a broker of the
 // baseline needs no copy, so its fee is refunded.
 //
+// Two more terms appear here. The crowding cost is the part of the cost that penalizes spreading a topic's replicas unevenly
+// (crowding.go). Leader skew means that one broker leads too many partitions of a topic (topic_leaders.go).
+//
 // Trying every broker for every replica would be too slow. A sweep therefore keeps a lower bound for the cost in each rack,
 // and skips the racks that cannot be cheap enough.
 
@@ -36,12 +39,12 @@ type costBounds struct {
 	racks            []rackBound
 	// lowest is a lower bound for all racks.
 	lowest float64
-	// forSize holds the bound of each rack for the size that was last passed to setSize.
-	forSize []float64
+	// minCostByRack holds the bound of each rack for the size that was last passed to setSize.
+	minCostByRack []float64
 }
 
 func (p *planner) newBounds() costBounds {
-	return costBounds{racks: make([]rackBound, len(p.racks)), forSize: make([]float64, len(p.racks))}
+	return costBounds{racks: make([]rackBound, len(p.racks)), minCostByRack: make([]float64, len(p.racks))}
 }
 
 // reset recomputes the bounds for replicas with sizes from minSize to maxSize.
@@ -49,11 +52,11 @@ func (b *costBounds) reset(p *planner, minSize, maxSize int64) {
 	b.minSize = float64(minSize)
 	b.maxSize = float64(maxSize)
 	b.lowest = infinite
-	p.evaluations += len(p.brokers)
+	p.effortForTests += len(p.brokers)
 	for r := range p.racks {
 		b.racks[r] = rackBound{infinite, infinite, infinite, infinite}
 		for i := p.racks[r].first; i < p.racks[r].end; i++ {
-			b.includeBroker(&p.costs[i])
+			b.includeBroker(&p.brokerCosts[i])
 		}
 	}
 }
@@ -79,7 +82,7 @@ func (b *costBounds) lowestOutside(racks uint64) float64 {
 	return lowest
 }
 
-// setSize computes forSize for replicas of the given size.
+// setSize computes minCostByRack for replicas of the given size.
 func (b *costBounds) setSize(bytes float64) {
 	fraction := 0.0
 	if b.maxSize > b.minSize {
@@ -87,16 +90,17 @@ func (b *costBounds) setSize(bytes float64) {
 	}
 	for r := range b.racks {
 		bound := &b.racks[r]
-		b.forSize[r] = bound.atMinSize + (bound.atMaxSize-bound.atMinSize)*fraction + bound.square*bytes*bytes
+		b.minCostByRack[r] = bound.atMinSize + (bound.atMaxSize-bound.atMinSize)*fraction + bound.square*bytes*bytes
 	}
 }
 
-// sweep visits the replicas by descending size, and moves each to its cheapest broker if the gain exceeds the fee. The fee is
-// mostly price times the replica's size. sweep returns the number of moves.
+// sweep visits the replicas by descending size, and moves each to its cheapest broker if that lowers the cost by more than
+// the fee. The fee is the replica's size times price, which is the charge per byte, plus a small fixed amount. sweep returns
+// the number of moves.
 func (p *planner) sweep(price float64) int {
 	moves := 0
-	fixedFee := feePerMove / p.meanReplicas
-	p.updateMinCrowding()
+	fixedFee := fixedFeeFactor / p.meanReplicas
+	p.updateMinCrowdingCosts()
 	bounds := p.newBounds()
 	for block := range slices.Chunk(p.movablePartitions, blockSize) {
 		bounds.reset(p, block[len(block)-1].bytes, block[0].bytes)
@@ -110,7 +114,7 @@ func (p *planner) sweep(price float64) int {
 // improvePartition moves each replica of a partition whose move lowers the cost by more than the fee. It returns the number of
 // moves.
 func (p *planner) improvePartition(part *partition, fee float64, bounds *costBounds) (moved int) {
-	p.evaluations += len(part.target)
+	p.effortForTests += len(part.target)
 	var costElsewhere float64
 	var inDistinctRacks, boundsAreCurrent bool
 	for i, from := range part.target {
@@ -119,10 +123,10 @@ func (p *planner) improvePartition(part *partition, fee float64, bounds *costBou
 		}
 		minCost := costElsewhere
 		if inDistinctRacks {
-			minCost = min(minCost, bounds.racks[p.costs[from].rack].lowest+p.topics[part.topic].minCrowding)
+			minCost = min(minCost, bounds.racks[p.brokerCosts[from].rack].lowest+p.topics[part.topic].minCrowding)
 		}
 		gain, worthwhile := p.removalGain(part, from, fee, minCost)
-		if !worthwhile || !p.mayMove(part, i) || p.costs[from].leaving {
+		if !worthwhile || !p.mayMove(part, i) || p.brokerCosts[from].leaving {
 			continue // This is the fast path for most replicas.
 		}
 		if !boundsAreCurrent {
@@ -132,7 +136,7 @@ func (p *planner) improvePartition(part *partition, fee float64, bounds *costBou
 		if to := p.betterBroker(part, i, gain, fee, bounds); to >= 0 {
 			p.moveReplica(part, i, to)
 			if p.brokers[from].isDestination {
-				bounds.includeBroker(&p.costs[from])
+				bounds.includeBroker(&p.brokerCosts[from])
 			}
 			boundsAreCurrent = false
 			moved++
@@ -157,10 +161,10 @@ func (p *planner) minCostElsewhere(part *partition, fee float64, bounds *costBou
 // minUndoCost returns the lowest cost of moving a replica back to a broker of the baseline, which refunds the fee.
 func (p *planner) minUndoCost(part *partition, fee float64) float64 {
 	lowestCost := infinite
-	if part.moved {
+	if part.movedInRound {
 		for i, origin := range part.baseline {
-			if curve := &p.costs[origin]; part.target[i] != origin && !curve.leaving {
-				lowestCost = min(lowestCost, curve.forSize(float64(part.bytes))+p.addedCrowding(part, origin)-fee)
+			if originBroker := &p.brokerCosts[origin]; part.target[i] != origin && !originBroker.leaving {
+				lowestCost = min(lowestCost, originBroker.forSize(float64(part.bytes))+p.addedCrowdingCost(part, origin)-fee)
 			}
 		}
 	}
@@ -172,10 +176,10 @@ func (p *planner) minUndoCost(part *partition, fee float64) float64 {
 // cost on another broker.
 func (p *planner) removalGain(part *partition, from int32, fee, costToBeat float64) (gain float64, worthwhile bool) {
 	gain = p.balanceGain(part, from) - epsilon
-	if !part.moved || slices.Contains(part.baseline, from) {
+	if !part.movedInRound || slices.Contains(part.baseline, from) {
 		gain -= fee
 	}
-	gain += p.crowdingGain(part, from)
+	gain += p.savedCrowdingCost(part, from)
 	return gain, gain > costToBeat
 }
 
@@ -185,17 +189,18 @@ func (p *planner) betterBroker(part *partition, replica int, gain, fee float64, 
 	from := part.target[replica]
 	bestCost := gain
 	to := int32(-1)
-	ownRackPeers := p.rackPeers(part, replica, p.costs[from].rack)
+	othersInOwnRack := p.otherReplicasInRack(part, replica, p.brokerCosts[from].rack)
 	for r := range p.racks {
-		if bounds.forSize[r]+p.topics[part.topic].minCrowding < bestCost && p.rackPeers(part, replica, int32(r)) <= ownRackPeers {
-			if candidate, cost := p.cheapestWithoutSkew(part, replica, r, bestCost); candidate >= 0 {
+		if bounds.minCostByRack[r]+p.topics[part.topic].minCrowding < bestCost &&
+			p.otherReplicasInRack(part, replica, int32(r)) <= othersInOwnRack {
+			if candidate, cost := p.cheapestWithoutLeaderSkew(part, replica, r, bestCost); candidate >= 0 {
 				to = candidate
 				bestCost = cost
 			}
 		}
 	}
-	if part.moved {
-		if origin := p.betterBaselineBroker(part, replica, ownRackPeers, bestCost, fee); origin >= 0 {
+	if part.movedInRound {
+		if origin := p.betterBaselineBroker(part, replica, othersInOwnRack, bestCost, fee); origin >= 0 {
 			return origin
 		}
 	}
@@ -203,17 +208,17 @@ func (p *planner) betterBroker(part *partition, replica int, gain, fee float64, 
 }
 
 // betterBaselineBroker returns the cheapest broker of the baseline to which a replica can return for less than bestCost, or
-// -1. ownRackPeers is how many other replicas of the partition are in the replica's present rack. To keep rack awareness, the
+// -1. othersInOwnRack is how many other replicas of the partition are in the replica's present rack. To keep rack awareness, the
 // new rack must not hold more.
-func (p *planner) betterBaselineBroker(part *partition, replica, ownRackPeers int, bestCost, fee float64) int32 {
+func (p *planner) betterBaselineBroker(part *partition, replica, othersInOwnRack int, bestCost, fee float64) int32 {
 	to := int32(-1)
 	for i, origin := range part.baseline {
-		curve := &p.costs[origin]
-		if part.target[i] == origin || curve.leaving || !p.canTakeReplica(part, origin) ||
-			p.rackPeers(part, replica, curve.rack) > ownRackPeers {
+		originBroker := &p.brokerCosts[origin]
+		if part.target[i] == origin || originBroker.leaving || !p.canTakeReplica(part, origin) ||
+			p.otherReplicasInRack(part, replica, originBroker.rack) > othersInOwnRack {
 			continue
 		}
-		if cost := curve.forSize(float64(part.bytes)) + p.addedCrowding(part, origin) - fee; cost < bestCost &&
+		if cost := originBroker.forSize(float64(part.bytes)) + p.addedCrowdingCost(part, origin) - fee; cost < bestCost &&
 			!p.addsLeaderSkew(part, replica, origin) {
 			to = origin
 			bestCost = cost

@@ -16,11 +16,11 @@ type Mode string
 const (
 	// Full balances the whole cluster.
 	Full Mode = "full"
-	// AddBrokers moves replicas only to the brokers of the operation, until these brokers are as full as the others.
+	// AddBrokers moves replicas only to the brokers in Operation.Brokers, until these brokers are as full as the others.
 	AddBrokers Mode = "add-brokers"
-	// RemoveBrokers moves the replicas on the brokers of the operation, and no others.
+	// RemoveBrokers moves the replicas that are on the brokers in Operation.Brokers, and no others.
 	RemoveBrokers Mode = "remove-brokers"
-	// Relieve moves only as much as necessary for no disk to exceed the limit. Strimzi has no
+	// Relieve frees space on full disks. It moves only as much as necessary for no disk to exceed the limit. Strimzi has no
 	// such mode.
 	Relieve Mode = "relieve"
 	// RemoveDisks empties log directories. Their replicas move to other log directories of the same broker.
@@ -64,7 +64,7 @@ type Operation struct {
 	Scope Scope `json:"scope,omitzero"`
 }
 
-// Broker is a registered broker.
+// Broker is a registered broker. The models in test/bench/plan store it as JSON, under the names of its fields.
 type Broker struct {
 	ID   int32
 	Rack string
@@ -76,9 +76,9 @@ type Broker struct {
 	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of other
 	// programs or brokers. These bytes count toward the disk limit, but are ignored when the brokers are balanced.
 	Other int64
-	// Sharing is set if other brokers use the same disk, and is the number of log directories on that disk. Each directory
-	// may fill an equal part of the space that is free below the disk limit: if 3 directories share 30 GB, each may grow by
-	// 10 GB. If the disk is above the limit, each directory has to give up an equal part of the bytes above the limit.
+	// Sharing is the number of log directories, of all brokers, that share this broker's disk. It is zero if no other broker
+	// uses the disk. The directories split the free space below the disk limit equally: if 3 directories share 30 GB, each
+	// may grow by 10 GB. If the disk is above the limit, they split the bytes that have to leave in the same way.
 	Sharing int `json:",omitempty"`
 	// LogDirs is set for a broker with several log directories. The broker's sizes are then the sums over them.
 	LogDirs []LogDir `json:",omitempty"`
@@ -141,7 +141,7 @@ type Assignment struct {
 	LogDirs map[int32]string
 }
 
-// LeftOut is a partition that cannot be changed as requested, with the reason.
+// LeftOut is a partition for which the plan does not achieve all that the operation asks, with the reason.
 type LeftOut struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -159,7 +159,8 @@ type Unmet struct {
 // and partition. A partition that moves but cannot be spread over more racks is in both lists.
 type Plan struct {
 	Assignments []Assignment
-	LeftOut     []LeftOut
+	// LeftOut are the partitions that cannot change as requested. Some of their replicas may still move.
+	LeftOut []LeftOut
 	// Unmet are brokers whose disks stay above the limit, and added brokers that cannot be filled, sorted by ID.
 	Unmet []Unmet
 	// Hot are the partitions that are too busy for any broker, the busiest first.
@@ -235,7 +236,7 @@ func (p *planner) planWithoutTraffic() {
 	case ChangeReplicas:
 		p.changeReplicas()
 	case RemoveBrokers:
-		p.placeAndChooseLeaders(p.drain)
+		p.placeAndChooseLeaders(p.emptyLeavingBrokers)
 	case Relieve:
 		p.placeAndChooseLeaders(p.relieveWithFewestBytes)
 	case DemoteBrokers:
@@ -260,7 +261,7 @@ func (p *planner) placeAndChooseLeaders(placeReplicas func()) {
 		if _, moved := p.chooseLeaders(); !moved {
 			return
 		}
-		p.reviseLogDirs()
+		p.rechooseLogDirs()
 	}
 }
 
@@ -290,14 +291,14 @@ func (p *planner) result() Plan {
 			})
 		}
 	}
-	out.Unmet = p.findUnmet()
+	out.Unmet = p.findBrokerProblems()
 	out.Hot = p.hotPartitions()
 	return out
 }
 
 // isChanged reports whether the plan changes a partition's replicas, their order, or their log directories.
 func (p *planner) isChanged(part *partition) bool {
-	if !part.modified {
+	if !part.targetWritten {
 		return p.changedDirs(part) != nil
 	}
 	if len(part.target) != len(part.current.Replicas) {

@@ -31,7 +31,7 @@ func assigned(id int32, replicas ...int32) placement.Assignment {
 	return placement.Assignment{Topic: "t", Partition: id, Replicas: replicas}
 }
 
-func TestPlanForASmallClusterListsItsMovesAndBlockedPartitions(t *testing.T) {
+func TestSmallClustersGetExactlyTheExpectedPlan(t *testing.T) {
 	remove := func(ids ...int32) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
 	}
@@ -226,7 +226,7 @@ func TestPlanningEffortGrowsAboutLinearlyWithPartitions(t *testing.T) {
 }
 
 // Racks are kept as bits where there are few of them.
-func TestReplicasAreSpreadOverManyRacks(t *testing.T) {
+func TestPlanRestoresRackAwarenessWhenTheClusterHasManyRacks(t *testing.T) {
 	const count = 80
 	var brokers []placement.Broker
 	for id := range int32(count) {

@@ -11,6 +11,7 @@ import (
 //   - A sweep is one pass over all replicas that may move.
 //   - A round is one pass through all phases of planning. Rounds repeat until nothing changes.
 //   - A broker's share is what the broker would hold in a perfectly balanced cluster.
+//   - Crowding is the part of the cost that penalizes spreading a topic's replicas unevenly (crowding.go).
 //   - The scope is Operation.Scope, the topics and brokers that the user lets the plan use.
 
 // planner holds the state of the cluster as planned so far. It refers to brokers, racks and topics by their index
@@ -18,11 +19,11 @@ import (
 type planner struct {
 	op      Operation
 	brokers []broker
-	// costs holds the cost of adding a replica to each broker, in the order of brokers. It is a separate, compact slice for
-	// speed, because sweeps read little else.
-	costs  []brokerCost
-	racks  []rack
-	topics []topic
+	// brokerCosts holds the cost of adding a replica to each broker, in the order of brokers, and a copy of each broker's
+	// rack and leaving fields. It is a separate, compact slice for speed, because sweeps read little else.
+	brokerCosts []brokerCost
+	racks       []rack
+	topics      []topic
 	// partitions is sorted by descending size. movablePartitions holds the partitions whose replicas may move to other
 	// brokers.
 	partitions        []partition
@@ -37,8 +38,8 @@ type planner struct {
 	// meanBytes, meanReplicas and meanLeaders are the means over the brokers that remain in the cluster. In a nearly empty
 	// cluster, meanBytes is raised to a minimum, so that a few kilobytes do not look like a large imbalance.
 	meanBytes, meanReplicas, meanLeaders float64
-	// meanUsage is the true mean of the brokers' bytes, as a multiple of meanBytes. It is 1, except in a nearly empty
-	// cluster, where it is lower.
+	// meanUsage is the mean disk usage, measured in units of meanBytes. It is normally 1. It is below 1 if meanBytes was
+	// raised to its minimum: with 6 MB per broker and a minimum of 24 MB, it is 0.25.
 	meanUsage float64
 	// desiredDeviation is the standard deviation of disk usage that counts as balanced.
 	desiredDeviation float64
@@ -50,11 +51,12 @@ type planner struct {
 	moves, leaderChanges int
 	// diskWeight and replicaWeight are the weights of uneven disk usage and of uneven replica counts in the cost.
 	diskWeight, replicaWeight float64
-	// crowdingCost is the cost of each replica that a broker holds beyond its limit for the replica's topic. replicaCostStep
-	// is how much each replica on a broker raises the cost of adding the next replica, regardless of size.
-	crowdingCost, replicaCostStep float64
-	// evaluations counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
-	evaluations int
+	// crowdingCost is the cost of each replica that a broker holds beyond its limit for the replica's topic.
+	// costIncreasePerReplica is how much each replica on a broker raises the cost of adding the next replica, regardless of
+	// size.
+	crowdingCost, costIncreasePerReplica float64
+	// effortForTests counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
+	effortForTests int
 	// hasJBOD reports that some broker has several log directories.
 	hasJBOD bool
 	// factorBlockers says for each partition why it cannot get the desired replication factor.
@@ -65,6 +67,8 @@ type planner struct {
 
 // broker is the planner's state of one broker.
 type broker struct {
+	// Broker is the caller's input. Its field Reassigned is the bytes of the replicas whose partitions are already being
+	// reassigned, and Other is the bytes of data other than replicas. Why is the text that explains a cordon or exclusion.
 	Broker
 	rack int32
 	// leaving reports that the operation moves all replicas off the broker.
@@ -95,9 +99,9 @@ type broker struct {
 	leaders       int
 	// usagePerByte converts bytes to disk usage relative to the mean. It is 1 divided by the broker's share of bytes.
 	usagePerByte float64
-	// minShare and maxShare are the fewest and the most replicas that the broker should hold, as multiples of the mean. Both
-	// are 1, unless the broker's disk size or rack calls for fewer or more replicas.
-	minShare, maxShare float64
+	// minRelativeReplicas and maxRelativeReplicas are the fewest and the most replicas that the broker should hold, as
+	// multiples of the mean. Both are 1, unless the broker's disk size or rack calls for fewer or more replicas.
+	minRelativeReplicas, maxRelativeReplicas float64
 	// dirs are its log directories if it has several.
 	dirs []logDir
 }
@@ -144,16 +148,16 @@ type partition struct {
 	// current is the partition as Kafka shows it, with broker IDs. It never changes.
 	current *Partition
 	topic   int32
-	// excluded reports that the topic is excluded from balancing, so only replicas on leaving brokers may move.
-	excluded bool
+	// excludedFromBalancing reports that only replicas on leaving brokers may move.
+	excludedFromBalancing bool
 	// pinned reports that the assignment cannot change: the topic is out of scope, or a broker blocks reassignments.
 	pinned bool
-	// modified reports that target was written to, so it may differ from the current assignment.
-	modified bool
-	// moved reports that target differs from baseline.
-	moved bool
-	// needsLeader reports that the preferred leader was moved or demoted, so replaceLeaders has to choose one.
-	needsLeader bool
+	// targetWritten reports that target was written to, so it may differ from the current assignment.
+	targetWritten bool
+	// movedInRound reports that target differs from baseline.
+	movedInRound bool
+	// needsNewLeader reports that the preferred leader was moved or demoted, so replaceLeaders has to choose one.
+	needsNewLeader bool
 	// leaderUncounted reports that the partition is left out of the brokers' leader counts for the moment, because
 	// replaceLeaders is choosing its leader.
 	leaderUncounted bool
@@ -181,8 +185,8 @@ func (part *partition) baselineDirs() []int32 {
 	return part.baseline[len(part.baseline):cap(part.baseline)]
 }
 
-// recount recomputes the totals of all brokers and topics from the target assignments.
-func (p *planner) recount() {
+// recountTotals recomputes the totals of all brokers and topics from the target assignments.
+func (p *planner) recountTotals() {
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		b.bytes = b.Reassigned
@@ -198,16 +202,16 @@ func (p *planner) recount() {
 		clear(p.topics[i].leadersByBroker)
 	}
 	for i := range p.partitions {
-		p.countReplicas(&p.partitions[i], 1)
+		p.addToTotals(&p.partitions[i], 1)
 	}
 	for i := range p.brokers {
 		p.updateCost(int32(i))
 	}
-	p.updateMinCrowding()
+	p.updateMinCrowdingCosts()
 }
 
-// countReplicas adds a partition to the totals of its brokers, or subtracts it if sign is -1. It does not update p.costs.
-func (p *planner) countReplicas(part *partition, sign int) {
+// addToTotals adds a partition to the totals of its brokers, or subtracts it if sign is -1. It does not update p.brokerCosts.
+func (p *planner) addToTotals(part *partition, sign int) {
 	if len(part.target) > 0 { // The target is briefly empty while all replicas are replaced.
 		p.countLeader(part, sign)
 	}
@@ -227,16 +231,16 @@ func (p *planner) countReplicas(part *partition, sign int) {
 // moveReplica puts a replica on another broker.
 func (p *planner) moveReplica(part *partition, replica int, to int32) {
 	if p.hasJBOD {
-		p.moveDir(part, replica, to)
+		p.moveToDirOnBroker(part, replica, to)
 	}
 	from := part.target[replica]
 	p.countLeader(part, -1)
 	part.target[replica] = to
 	p.countLeader(part, 1)
-	part.needsLeader = part.needsLeader || replica == 0
+	part.needsNewLeader = part.needsNewLeader || replica == 0
 	p.moves++
-	part.modified = true
-	part.moved = !slices.Equal(part.target, part.baseline)
+	part.targetWritten = true
+	part.movedInRound = !slices.Equal(part.target, part.baseline)
 	source := &p.brokers[from]
 	destination := &p.brokers[to]
 	source.bytes -= part.bytes
@@ -254,7 +258,7 @@ func (p *planner) mayMove(part *partition, replica int) bool {
 	if p.op.Mode == MoveTopics && p.hasLeavingReplica(part) {
 		return false // Only evacuatePartition moves these replicas, because they must leave their brokers together.
 	}
-	if p.op.Mode == RemoveBrokers || part.excluded {
+	if p.op.Mode == RemoveBrokers || part.excludedFromBalancing {
 		return !part.pinned && p.brokers[part.baseline[replica]].leaving
 	}
 	return !part.pinned

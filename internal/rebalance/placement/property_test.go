@@ -223,7 +223,7 @@ func (w world) checkAssignment(t *testing.T, before []int32, p placement.Partiti
 	}
 }
 
-func TestPlanningAgainAfterAPlanChangesNothing(t *testing.T) {
+func TestSecondPlanIsEmptyWhenTheFirstWasApplied(t *testing.T) {
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
 		after := w.apply(made)
 		again, err := placement.Make(after.brokers, after.partitions, after.op)

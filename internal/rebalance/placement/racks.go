@@ -2,25 +2,26 @@ package placement
 
 // This file keeps partitions rack-aware. The argument replica is a position in a partition's target assignment, and racks
 // and brokers are indexes into the planner's slices. The cheapest broker or move is the one that leaves the cluster best
-// balanced.
+// balanced. p.brokerCosts has a compact copy of each broker's rack and leaving fields, which is faster to read than
+// p.brokers.
 
-// rackPeers returns how many other replicas of the partition are in rack r, not counting the given replica. Replicas on
+// otherReplicasInRack returns how many other replicas of the partition are in rack r, not counting the given replica. Replicas on
 // brokers that are being emptied do not count either.
 //
 // The rack p.noRack groups the brokers without a rack. Such a broker could physically be in the rack of any other replica, so
 // the result for p.noRack is normally 1. It is 0 only if all other replicas are also on brokers without a rack, and none of
 // these brokers is being emptied.
-func (p *planner) rackPeers(part *partition, replica int, r int32) int {
+func (p *planner) otherReplicasInRack(part *partition, replica int, r int32) int {
 	n := 0
 	for i, b := range part.target {
-		peer := &p.costs[b]
+		holder := &p.brokerCosts[b]
 		switch {
 		case i == replica:
 		case r == p.noRack:
-			if peer.leaving || peer.rack != r {
+			if holder.leaving || holder.rack != r {
 				return 1
 			}
-		case peer.rack == r && !peer.leaving:
+		case holder.rack == r && !holder.leaving:
 			n++
 		}
 	}
@@ -31,7 +32,7 @@ func (p *planner) rackPeers(part *partition, replica int, r int32) int {
 // bit set. A replica of such a partition can move only within its rack, or to a rack outside the set.
 func (p *planner) distinctRacks(part *partition) (racks uint64, allDistinct bool) {
 	for _, b := range part.target {
-		holder := &p.costs[b]
+		holder := &p.brokerCosts[b]
 		bit := uint64(1) << holder.rack // This is zero from the 65th rack on.
 		if holder.leaving || holder.rack == p.noRack || bit == 0 || racks&bit != 0 {
 			return 0, false
@@ -41,37 +42,38 @@ func (p *planner) distinctRacks(part *partition) (racks uint64, allDistinct bool
 	return racks, true
 }
 
-// minRackPeers returns the lowest rackPeers that a replica could have in any rack with a broker left for it. For example,
-// with three racks that is 0, unless the partition's other replicas already occupy all three racks.
+// fewestOthersInAnyRack returns the lowest number of other replicas with which a replica would share a rack, among the racks that
+// have a broker left for it. For example, with three racks that is 0, unless the partition's other replicas already occupy
+// all three racks.
 //
 // A rack counts even if none of its brokers can take a replica right now, because a broker that is down for an hour is no
 // reason to give up rack awareness. Brokers that are being removed, or that Operation.Scope excludes, do not count.
-func (p *planner) minRackPeers(part *partition, replica int) int {
-	minPeers := len(part.target)
+func (p *planner) fewestOthersInAnyRack(part *partition, replica int) int {
+	fewestOthers := len(part.target)
 	for r := range p.racks {
-		if n := p.rackPeers(part, replica, int32(r)); n < p.racks[r].remainingBrokers-p.unusableInRack(part, replica, r) &&
+		if n := p.otherReplicasInRack(part, replica, int32(r)); n < p.racks[r].remainingBrokers-p.outOfScopeBrokersInRack(part, replica, r) &&
 			int32(r) != p.noRack {
-			minPeers = min(minPeers, n)
+			fewestOthers = min(fewestOthers, n)
 		}
 	}
-	return minPeers
+	return fewestOthers
 }
 
 // violatesRackAwareness reports whether a replica shares its rack with more replicas than necessary.
 func (p *planner) violatesRackAwareness(part *partition, replica int) bool {
 	r := p.brokers[part.target[replica]].rack
-	ownRackPeers := p.rackPeers(part, replica, r)
-	return ownRackPeers > 0 && r != p.noRack && ownRackPeers > p.minRackPeers(part, replica)
+	othersInOwnRack := p.otherReplicasInRack(part, replica, r)
+	return othersInOwnRack > 0 && r != p.noRack && othersInOwnRack > p.fewestOthersInAnyRack(part, replica)
 }
 
 // rackAwareDestination returns the cheapest broker for a replica in the racks with the fewest replicas of the partition,
 // and the cost there. It returns -1 if no broker in these racks can take the replica.
 func (p *planner) rackAwareDestination(part *partition, replica int) (to int32, cost float64) {
-	minPeers := p.minRackPeers(part, replica)
+	fewestOthers := p.fewestOthersInAnyRack(part, replica)
 	to = -1
 	cost = infinite
 	for r := range p.racks {
-		if p.rackPeers(part, replica, int32(r)) <= minPeers {
+		if p.otherReplicasInRack(part, replica, int32(r)) <= fewestOthers {
 			if b, c := p.cheapestInRack(part, r, cost); b >= 0 {
 				to = b
 				cost = c
@@ -103,7 +105,9 @@ func (p *planner) fixRack(part *partition) bool {
 			continue
 		}
 		to, cost := p.rackAwareDestination(part, i)
-		cost -= p.balanceGain(part, from) + p.crowdingGain(part, from)
+		// Subtract what the old broker gains by losing the replica: more even disk usage and replica counts, and less
+		// crowding, which is the cost of spreading a topic unevenly.
+		cost -= p.balanceGain(part, from) + p.savedCrowdingCost(part, from)
 		if to >= 0 && cost < lowestCost {
 			replica = i
 			bestBroker = to

@@ -3,29 +3,30 @@ package placement
 // This file empties the leaving brokers, which are the brokers that the operation moves all replicas off. A sweep is a pass
 // over the replicas that may move, which puts each on the broker where it balances the cluster best.
 
-// drainHeadroom sets the disk limit for the first pass of drain, as a fraction of the disk. If the fullest remaining broker
-// is 60% full, that pass fills brokers up to 60.3%.
+// drainHeadroom sets the disk limit for the first pass of emptyLeavingBrokers, as a fraction of the disk. If the fullest
+// remaining broker is 60% full, that pass fills brokers up to 60.3%.
 const drainHeadroom = 0.003
 
 // maxDrainSweeps limits the sweeps of a removal. Further sweeps gain almost nothing.
 const maxDrainSweeps = 6
 
-// drain moves all replicas off the leaving brokers, in two passes. The first pass makes no broker noticeably fuller than
-// the fullest remaining broker already is. The second pass places the replicas that did not fit, up to the disk limit. In
-// each pass, sweeps revise the early choices once all moves are known.
-func (p *planner) drain() {
+// emptyLeavingBrokers moves all replicas off the leaving brokers, in two passes. The first pass makes no broker noticeably
+// fuller than the fullest remaining broker already is. The second pass places the replicas that did not fit, up to the disk
+// limit. In each pass, sweeps revise the early choices once all moves are known.
+func (p *planner) emptyLeavingBrokers() {
 	for _, maxUsage := range []float64{p.highestDiskUsage() + drainHeadroom, 1} {
 		for i := range p.brokers {
 			b := &p.brokers[i]
 			b.byteLimit = min(b.hardByteLimit, int64(float64(b.Capacity)*maxUsage))
 		}
-		for p.evacuateAll() > 0 {
+		for p.moveOffLeavingBrokersOnce() > 0 {
 			for range maxDrainSweeps {
-				if p.sweep(0) == 0 {
+				const pricePerByte = 0 // These replicas have to be copied anyway.
+				if p.sweep(pricePerByte) == 0 {
 					break
 				}
 			}
-			p.reviseLogDirs()
+			p.rechooseLogDirs()
 		}
 	}
 }
@@ -41,8 +42,8 @@ func (p *planner) highestDiskUsage() float64 {
 	return highest
 }
 
-// evacuateAll moves replicas off the leaving brokers, and returns for how many partitions it succeeded.
-func (p *planner) evacuateAll() int {
+// moveOffLeavingBrokersOnce moves replicas off the leaving brokers, and returns for how many partitions it succeeded.
+func (p *planner) moveOffLeavingBrokersOnce() int {
 	evacuated := 0
 	for _, part := range p.movablePartitions {
 		if p.hasLeavingReplica(part) && p.evacuatePartition(part) {
@@ -72,13 +73,14 @@ func (p *planner) evacuatePartition(part *partition) bool {
 		}
 		to, _ := p.rackAwareDestination(part, i)
 		if to < 0 {
+			// Undo the moves so far. part.baseline is the assignment from before this partition's replicas were moved.
 			for j := range i {
 				if part.target[j] != part.baseline[j] {
 					p.moveReplica(part, j, part.baseline[j])
 				}
 			}
 			p.moves = movesBefore
-			part.needsLeader = false // All moves were undone.
+			part.needsNewLeader = false // All moves were undone.
 			return false
 		}
 		p.moveReplica(part, i, to)

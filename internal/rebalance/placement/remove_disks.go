@@ -3,7 +3,8 @@ package placement
 // emptyDisks moves the replicas out of the log directories in Operation.Disks. They go to the other log directories of the
 // same broker, in proportion to the space that each of those has free below the disk limit.
 func (p *planner) emptyDisks() {
-	// Make bestDir ignore what the directories hold already, and weigh them by their free space.
+	// Record what each directory holds already. bestDir subtracts these initial values, so it balances only the replicas
+	// that move, in proportion to each directory's weight.
 	for i := range p.brokers {
 		for j := range p.brokers[i].dirs {
 			d := &p.brokers[i].dirs[j]

@@ -22,7 +22,8 @@ func (p *planner) replicaToRemove(part *partition) int {
 		}
 		if !b.unregistered {
 			priority.replicasInRack = p.replicasInRack(part, b.rack)
-			priority.gain = p.balanceGain(part, id) + p.crowdingGain(part, id)
+			// The gain has two parts: more even brokers, and less crowding, which is the cost of spreading a topic unevenly.
+			priority.gain = p.balanceGain(part, id) + p.savedCrowdingCost(part, id)
 		}
 		// On a tie, the later replica is removed, because the first is the preferred leader.
 		if position < 0 || priority.compare(lowestPriority) <= 0 {

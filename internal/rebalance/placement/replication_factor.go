@@ -11,7 +11,8 @@ import (
 // changed keeps its assignment, and the reason is recorded in p.factorBlockers.
 func (p *planner) changeReplicas() {
 	p.factorBlockers = map[*partition]string{}
-	// Removed replicas free disk space, so partitions that did not fit are tried again.
+	// Removed replicas free disk space, so partitions that did not fit are tried again in another pass. maxSweeps is a
+	// safety limit for the number of passes.
 	for range maxSweeps {
 		changed := false
 		for i := range p.partitions {
@@ -21,6 +22,8 @@ func (p *planner) changeReplicas() {
 				continue
 			}
 			if why := p.changeFactor(part, int(factor)); why != "" {
+				// Undo the partial change. In this mode, part.baseline is the assignment in Kafka, with broker indexes
+				// instead of IDs.
 				p.setTarget(part, part.baseline, part.baselineDirs())
 				p.factorBlockers[part] = why
 				continue
@@ -63,6 +66,7 @@ func (p *planner) changeFactor(part *partition, factor int) (why string) {
 	}
 	// At least one replica of the ISR has to stay, because the others copy from it.
 	if !slices.ContainsFunc(part.target, func(b int32) bool { return p.inISR(part, b) }) {
+		// The fix is to start a broker that has all records of the partition.
 		return fmt.Sprintf("none of its replicas %v is in sync on a broker that could keep it, so records would be lost; start a broker that has them all",
 			part.current.Replicas)
 	}
@@ -140,7 +144,7 @@ func (p *planner) removeReplica(part *partition, replica int) {
 
 // setTarget replaces the target assignment of a partition with one of any length.
 func (p *planner) setTarget(part *partition, replicas, dirs []int32) {
-	p.countReplicas(part, -1)
+	p.addToTotals(part, -1)
 	for _, b := range part.target {
 		p.updateCost(b)
 	}
@@ -148,8 +152,8 @@ func (p *planner) setTarget(part *partition, replicas, dirs []int32) {
 	copy(list, replicas)
 	copy(list[len(replicas):], dirs)
 	part.target = list[:len(replicas)]
-	part.modified = true
-	p.countReplicas(part, 1)
+	part.targetWritten = true
+	p.addToTotals(part, 1)
 	for _, b := range part.target {
 		p.updateCost(b)
 	}

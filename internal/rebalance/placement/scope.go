@@ -97,9 +97,10 @@ func (op *Operation) balancesReplicas() bool {
 	return op.Mode == Full || op.Mode == AddBrokers || op.Mode == MoveTopics
 }
 
-// narrowToScope drops the partitions of topics outside the scope, and counts their bytes as Broker.Other instead. The topics
-// in scope are then spread as if they were alone. Otherwise they would pile up on the emptiest broker, to make up for the
-// imbalance of the other topics. This applies only if Scope.Topics is set and the mode balances replicas.
+// narrowToScope drops the partitions of topics outside the scope, and adds their bytes to Broker.Other, the size of the data
+// that takes disk space but is not balanced. The topics in scope are then spread as if they were alone. Otherwise they would
+// pile up on the emptiest broker, to make up for the imbalance of the other topics. This applies only if Scope.Topics is set
+// and the mode balances replicas.
 func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Broker, []Partition) {
 	if len(p.op.Scope.Topics) == 0 || !p.op.balancesReplicas() {
 		return brokers, partitions
@@ -129,6 +130,8 @@ func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Bro
 		b := &brokers[i]
 		b.Other += bytesByBroker[b.ID]
 		b.LogDirs = slices.Clone(b.LogDirs)
+		// Unplanned is the traffic of the partitions that were not passed to Make. Ignore it too, so that only the traffic
+		// of the topics in scope is balanced.
 		b.Unplanned = Traffic{}
 		for j := range b.LogDirs {
 			b.LogDirs[j].Other += bytesByDir[brokerDir{b.ID, b.LogDirs[j].Path}]
@@ -142,13 +145,14 @@ func (b *broker) markOutOfScope() {
 	b.outOfScope = true
 	b.Excluded = true
 	if !b.Cordoned {
+		// Why is the text that tells the user why the broker gets no replicas. Without it, messages say "excluded".
 		b.Why = ""
 	}
 }
 
-// markIgnoredBrokers marks the brokers outside the scope that hold no replicas, so that they do not count when the means of
-// the brokers are computed. It reports whether it marked a broker that was not marked before.
-func (p *planner) markIgnoredBrokers() (found bool) {
+// omitEmptyOutOfScopeBrokers marks the brokers outside the scope that hold no replicas, so that they do not count in the
+// mean bytes, replicas and leaders per broker. It reports whether it marked a broker that was not marked before.
+func (p *planner) omitEmptyOutOfScopeBrokers() (found bool) {
 	if len(p.op.Scope.Brokers)+len(p.op.Scope.ExcludedBrokers) == 0 {
 		return false
 	}
@@ -168,9 +172,10 @@ func (p *planner) markIgnoredBrokers() (found bool) {
 	return found
 }
 
-// unusableInRack counts the brokers of rack r that cannot take the given replica because they are out of scope. Brokers that
-// hold another replica of the partition are not counted, because the caller, minRackPeers, already accounts for them.
-func (p *planner) unusableInRack(part *partition, replica, r int) int {
+// outOfScopeBrokersInRack counts the brokers of rack r that cannot take the given replica because they are out of scope.
+// Brokers that hold another replica of the partition are not counted, because the caller, fewestOthersInAnyRack, already
+// accounts for them.
+func (p *planner) outOfScopeBrokersInRack(part *partition, replica, r int) int {
 	n := p.racks[r].outOfScopeBrokers
 	for i := 0; n > 0 && i < len(part.target); i++ {
 		if b := &p.brokers[part.target[i]]; i != replica && int(b.rack) == r && b.outOfScope && b.staysInCluster() {

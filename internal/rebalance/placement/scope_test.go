@@ -140,7 +140,7 @@ func TestTopicsInScopeAreSpreadOverTheBrokersInScope(t *testing.T) {
 	}
 }
 
-func TestScopeLimitsWhichReplicasMove(t *testing.T) {
+func TestPlanRespectsExcludedTopicsAndBrokers(t *testing.T) {
 	without := func(scope placement.Scope) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}, Scope: scope}
 	}

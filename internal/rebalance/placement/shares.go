@@ -7,9 +7,9 @@ const (
 	negligibleDiskFraction = 0.001
 )
 
-// setShares computes each broker's share, which is what the broker would hold in a perfectly balanced cluster. It also sets
-// the means from which the planner measures imbalance.
-func (p *planner) setShares() {
+// computeBrokerShares computes each broker's share, which is what the broker would hold in a perfectly balanced cluster. It also
+// computes the average bytes, replicas and leaders per broker, from which the planner measures imbalance.
+func (p *planner) computeBrokerShares() {
 	var capacity, brokersWithCapacity, bytes, remainingBrokers, leaderBrokers float64
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.staysInCluster() {
@@ -17,6 +17,7 @@ func (p *planner) setShares() {
 			if !b.Demoted {
 				leaderBrokers++
 			}
+			// Reassigned is the size of the replicas whose partitions are already being reassigned.
 			bytes += float64(b.Reassigned)
 			if b.Capacity > 0 {
 				capacity += float64(b.Capacity)
@@ -39,27 +40,32 @@ func (p *planner) setShares() {
 	// meanBytes therefore has a minimum.
 	ignoredBytes := min(negligibleBytes, negligibleDiskFraction*meanCapacity)
 	p.meanBytes = max(bytes/brokerCount, ignoredBytes/DefaultDeviation)
+	// Disk usage is measured in units of meanBytes. The mean usage is therefore 1, unless meanBytes was raised to its
+	// minimum.
 	p.meanUsage = bytes / brokerCount / p.meanBytes
 	p.desiredDeviation = max(p.op.Deviation, ignoredBytes/p.meanBytes)
 	p.meanReplicas = float64(max(1, p.replicas)) / brokerCount
 	p.meanLeaders = float64(len(p.partitions)) / max(1, leaderBrokers)
+	// Crowding is the cost of a broker holding too many replicas of one topic (crowding.go).
 	p.crowdingCost = baseCrowdingCost / p.meanReplicas
-	p.replicaCostStep = 2 * p.replicaWeight / (p.meanReplicas * p.meanReplicas)
+	p.costIncreasePerReplica = 2 * p.replicaWeight / (p.meanReplicas * p.meanReplicas)
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		relativeCapacity := 1.0
 		if b.Capacity > 0 {
+			// A broker that holds exactly its share of the bytes has a usage of 1.
 			b.usagePerByte = max(1, capacity) / (float64(b.Capacity) * p.meanBytes * brokerCount)
 			relativeCapacity = float64(b.Capacity) / meanCapacity
 		}
 		minReplicas, maxReplicas := p.replicaRangeInRack(b.rack, partitionsByFactor)
-		// minShare and maxShare are the range of the broker's replica count, as multiples of the mean. A small disk, or a
-		// rack with many brokers, lowers minShare below 1. A large disk, or a rack with few brokers, raises maxShare.
-		b.minShare = min(1, relativeCapacity, maxReplicas/p.meanReplicas)
-		b.maxShare = max(1, relativeCapacity, minReplicas/p.meanReplicas)
+		// minRelativeReplicas and maxRelativeReplicas are the range of the broker's replica count, as multiples of the mean.
+		// A small disk, or a rack with many brokers, lowers minRelativeReplicas below 1. A large disk, or a rack with few
+		// brokers, raises maxRelativeReplicas.
+		b.minRelativeReplicas = min(1, relativeCapacity, maxReplicas/p.meanReplicas)
+		b.maxRelativeReplicas = max(1, relativeCapacity, minReplicas/p.meanReplicas)
 		// Partitions with a reassignment in progress are missing from the broker's replica count, but use its disk. Expect
 		// fewer replicas on the broker, in proportion to the space that those partitions take.
-		b.minShare *= max(0, 1-float64(b.Reassigned)*b.usagePerByte)
+		b.minRelativeReplicas *= max(0, 1-float64(b.Reassigned)*b.usagePerByte)
 	}
 	p.setTopicLimits(brokerCount, max(1, leaderBrokers))
 }

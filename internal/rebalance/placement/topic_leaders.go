@@ -7,6 +7,9 @@ import (
 
 // This file spreads the preferred leaders of each topic over the brokers. A topic has leader skew if a broker leads more
 // than topic.maxLeaders of its partitions, which is the mean per broker, rounded up, plus topicLeaderSlack.
+//
+// Where a replica has to move, the move with the lowest cost wins. That cost measures uneven disk usage and replica counts.
+// It also includes crowding, a penalty for spreading a topic's replicas unevenly (crowding.go).
 
 const (
 	// topicLeaderSlack is how many partitions of a topic a broker may lead above the mean, rounded up. The partitions
@@ -18,13 +21,14 @@ const (
 )
 
 // topicLeaders returns how many partitions of the given partition's topic a broker leads.
-func (p *planner) topicLeaders(partOfTopic *partition, b int32) int32 {
-	t := &p.topics[partOfTopic.topic]
+func (p *planner) topicLeaders(anyPartition *partition, b int32) int32 {
+	t := &p.topics[anyPartition.topic]
 	if t.leadersByBroker != nil {
 		return t.leadersByBroker[b]
 	}
 	n := int32(0)
 	for _, part := range t.partitions {
+		// leaderUncounted is set while replaceLeaders is choosing a new leader for the partition.
 		if part.target[0] == b && !part.leaderUncounted {
 			n++
 		}
@@ -34,7 +38,7 @@ func (p *planner) topicLeaders(partOfTopic *partition, b int32) int32 {
 
 // addsLeaderSkew reports whether moving a replica to another broker would make a topic's leader skew worse. That is so if the
 // replica is the preferred leader, and the destination would then lead both too many partitions of the topic and more than
-// the source does. Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
+// the source does. Balancing the disks must avoid such moves, or it would undo the work of tryRemoveLeaderSkew.
 func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	t := &p.topics[part.topic]
 	if replica != 0 || len(t.partitions) <= int(t.maxLeaders) || t.replicasByBroker != nil && t.replicasByBroker[to] < t.maxLeaders {
@@ -44,7 +48,8 @@ func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	return leaders >= t.maxLeaders && leaders >= p.topicLeaders(part, part.target[0])
 }
 
-// topicsToSpread returns the topics with leader skew. The mode Relieve considers only the topics that it moves.
+// topicsToSpread returns the topics with leader skew. The mode Relieve only frees space on full disks, so it considers only
+// the topics whose replicas it moves.
 func (p *planner) topicsToSpread() []*topic {
 	var out []*topic
 	for i := range p.topics {
@@ -64,10 +69,10 @@ func (p *planner) hasLeaderSkew(t *topic) bool {
 		slices.ContainsFunc(t.partitions, func(part *partition) bool { return p.topicLeaders(part, part.target[0]) > t.maxLeaders })
 }
 
-// spreadLeaders removes the leader skew of a topic, and reports whether it succeeded. It tries the least
+// tryRemoveLeaderSkew removes the leader skew of a topic, and reports whether it succeeded. It tries the least
 // disruptive changes first: new leaders for the partitions of the overloaded brokers, then chains of leader
 // changes, and only then replica moves.
-func (p *planner) spreadLeaders(t *topic) (succeeded bool) {
+func (p *planner) tryRemoveLeaderSkew(t *topic) (succeeded bool) {
 	parts := p.reorderablePartitions(t)
 	p.transferExcessLeaders(t, parts, t.maxLeaders)
 	for _, allowCopies := range []bool{false, true} {
@@ -87,14 +92,16 @@ func (p *planner) spreadLeaders(t *topic) (succeeded bool) {
 // then the mean, without topicLeaderSlack.
 func (p *planner) shareLeadersWithNewBrokers() {
 	for i := range p.topics {
-		if t := &p.topics[i]; t.minPerBroker > 0 && t.maxLeaders > 1+topicLeaderSlack && t.hasMoves() {
+		t := &p.topics[i]
+		fillsNewBrokers := t.minPerBroker > 0 // A topic has a minimum of replicas per broker only while brokers are being filled.
+		if fillsNewBrokers && t.maxLeaders > 1+topicLeaderSlack && t.hasMoves() {
 			p.transferExcessLeaders(t, p.reorderablePartitions(t), t.maxLeaders-topicLeaderSlack)
 		}
 	}
 }
 
 func (t *topic) hasMoves() bool {
-	return slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.moved })
+	return slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.movedInRound })
 }
 
 func (p *planner) reorderablePartitions(t *topic) []*partition {
@@ -119,7 +126,8 @@ func (p *planner) transferExcessLeaders(t *topic, parts []*partition, maxLeaders
 			sourceLeaders := p.topicLeaders(part, part.target[0])
 			to := -1
 			if sourceLeaders > t.maxLeaders || onlyUpToMean && sourceLeaders > mean {
-				to = p.replicaWithFewestLeaders(part, false)
+				const existingOnly = false // A replica that still has to be copied may lead, too.
+				to = p.leastLoadedLeaderCandidate(part, existingOnly)
 			}
 			if to > 0 && p.topicLeaders(part, part.target[to]) < sourceLeaders-1 &&
 				(!onlyUpToMean || p.topicLeaders(part, part.target[to]) < mean) {
@@ -157,7 +165,7 @@ func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *han
 	if allowCopies {
 		// Prefer partitions that are copied anyway, and then the smallest.
 		slices.SortStableFunc(parts, func(a, b *partition) int {
-			return cmp.Or(compareBools(b.moved, a.moved), cmp.Compare(a.bytes, b.bytes))
+			return cmp.Or(compareBools(b.movedInRound, a.movedInRound), cmp.Compare(a.bytes, b.bytes))
 		})
 	}
 	for _, part := range parts {
@@ -196,10 +204,10 @@ func (c *handoverChains) successors(part *partition, depth int32) []int32 {
 			out = append(out, b)
 		}
 	}
-	if !c.allowCopies || !c.op.balancesReplicas() && !part.moved {
+	if !c.allowCopies || !c.op.balancesReplicas() && !part.movedInRound {
 		return out
 	}
-	c.evaluations += len(c.brokers)
+	c.effortForTests += len(c.brokers)
 	for b := range int32(len(c.brokers)) {
 		if c.depth[b] == depth && c.mayLead(part, b) && c.replicaToReplace(part, b) >= 0 {
 			out = append(out, b)
@@ -236,7 +244,7 @@ func (c *handoverChains) handOverOneLeader(from int32) bool {
 		}
 		if !slices.Contains(part.target, to) {
 			c.moveReplica(part, c.replicaToReplace(part, to), to)
-			part.needsLeader = false
+			part.needsNewLeader = false // moveReplica may have asked for a new leader, which is chosen right here.
 		}
 		c.setPreferredLeader(part, slices.Index(part.target, to))
 		return true
@@ -256,7 +264,7 @@ func (c *handoverChains) bestSuccessor(part *partition, brokers []int32) int32 {
 		if slices.Contains(part.target, b) {
 			return b
 		}
-		if cost := c.costs[b].forSize(float64(part.bytes)) + c.addedCrowding(part, b); cost < lowestCost {
+		if cost := c.brokerCosts[b].forSize(float64(part.bytes)) + c.addedCrowdingCost(part, b); cost < lowestCost {
 			best = b
 			lowestCost = cost
 		}
@@ -276,10 +284,10 @@ func (p *planner) replicaToReplace(part *partition, to int32) int {
 	for i, from := range part.target {
 		isCopy := !p.isCurrentReplica(part, from)
 		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy ||
-			p.rackPeers(part, i, p.brokers[to].rack) > p.rackPeers(part, i, p.brokers[from].rack) {
+			p.otherReplicasInRack(part, i, p.brokers[to].rack) > p.otherReplicasInRack(part, i, p.brokers[from].rack) {
 			continue
 		}
-		gain := p.balanceGain(part, from) + p.crowdingGain(part, from)
+		gain := p.balanceGain(part, from) + p.savedCrowdingCost(part, from)
 		if best < 0 || cmp.Or(compareBools(isCopy, bestIsCopy), cmp.Compare(gain, bestGain)) > 0 {
 			best = i
 			bestGain = gain

@@ -12,14 +12,16 @@ import (
 
 const (
 	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Traffic justifies a
-	// plan only if it exceeds TrafficAim by more than this fraction, which is at about 1.1 times the mean.
+	// plan only if it exceeds TrafficAim by more than this fraction. So a broker needs about 1.1 times the mean traffic.
 	measurementNoise = 0.045
 	// desiredCountDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
 	// mean. A deviation of up to countTolerance times as much does not justify a plan.
 	desiredCountDeviation, countTolerance = 0.05, 3
-	// These factors say how much copying an improvement is worth. Lowering the busiest broker's traffic by 1% is worth
-	// copying 2% of the cluster's data. Lowering the deviation of disk usage by one percentage point is worth 3%, and that of
-	// the replica or leader counts 0.5%.
+	// These factors say how much of the cluster's data may be copied for an improvement of one percentage point:
+	//
+	//   - trafficWorth: 2% for lowering the busiest broker's traffic.
+	//   - diskWorth: 3% for lowering the deviation of disk usage.
+	//   - countWorth: 0.5% for lowering the deviation of the replica or leader counts.
 	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
 )
 
@@ -31,9 +33,10 @@ type assessment struct {
 	diskRatio, replicaRatio, leaderRatio float64
 	// hasReplicaSkew reports that a broker has very few or very many replicas.
 	hasReplicaSkew bool
-	// shortfall is how much copying it would be worth to meet all missed aims. fees is the price of the copies and leader
-	// changes so far. Both are fractions of the cluster's data, so they can be added. A lower sum is a better placement.
-	shortfall, fees float64
+	// missedAimsPenalty is the amount of data that the planner would be willing to copy to meet all missed aims. fees is the
+	// price of the copies and leader changes so far. Both are fractions of the cluster's data, so they can be added. A lower
+	// sum is a better placement.
+	missedAimsPenalty, fees float64
 }
 
 func (s *trafficSearch) assess() assessment {
@@ -46,7 +49,7 @@ func (s *trafficSearch) assess() assessment {
 	if a.hasReplicaSkew {
 		a.replicaRatio++
 	}
-	a.shortfall = diskWorth*s.desiredDeviation*(a.diskRatio-1) + countWorth*desiredCountDeviation*(a.replicaRatio+a.leaderRatio-2)
+	a.missedAimsPenalty = diskWorth*s.desiredDeviation*(a.diskRatio-1) + countWorth*desiredCountDeviation*(a.replicaRatio+a.leaderRatio-2)
 	for k := range a.trafficRatios {
 		a.trafficRatios[k] = make([]float64, len(s.brokerLoads))
 		for b := range s.brokerLoads {
@@ -56,7 +59,7 @@ func (s *trafficSearch) assess() assessment {
 		// The busiest broker weighs most, but all brokers count, so one that cannot be relieved does not hide the others.
 		for i, ratio := range a.trafficRatios[k] {
 			rank := float64(len(s.brokerLoads) - i)
-			a.shortfall += trafficWorth * (ratio - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
+			a.missedAimsPenalty += trafficWorth * (ratio - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
 		}
 	}
 	return a
@@ -69,7 +72,7 @@ func (s *trafficSearch) totalFees() (sum float64) {
 		if part.target[0] != part.baselineLeader {
 			sum += s.feePerLeaderChange
 		}
-		for j := 0; part.moved && j < len(part.target); j++ {
+		for j := 0; part.movedInRound && j < len(part.target); j++ {
 			if !slices.Contains(part.baseline, part.target[j]) {
 				sum += float64(part.bytes)/s.meanBytes + s.feePerCopy
 			}
@@ -81,8 +84,10 @@ func (s *trafficSearch) totalFees() (sum float64) {
 // replicaImbalance returns countImbalance for the replica counts of the brokers that can get replicas.
 func (s *trafficSearch) replicaImbalance() float64 {
 	return s.countImbalance(s.meanReplicas, func(b *broker, _ *brokerLoad) (float64, bool) {
+		// A broker's ideal count is a range, because its disk size or rack can call for fewer or more replicas than the
+		// mean.
 		held := float64(b.replicas)
-		return max(0, b.minShare*s.meanReplicas-held, held-b.maxShare*s.meanReplicas), b.unavailableReason() == ""
+		return max(0, b.minRelativeReplicas*s.meanReplicas-held, held-b.maxRelativeReplicas*s.meanReplicas), b.unavailableReason() == ""
 	})
 }
 
@@ -142,7 +147,7 @@ func (a *assessment) isBetterThan(other *assessment) bool {
 	if a.meetsAims() != other.meetsAims() {
 		return a.meetsAims()
 	}
-	return a.shortfall+a.fees < other.shortfall+other.fees-epsilon
+	return a.missedAimsPenalty+a.fees < other.missedAimsPenalty+other.fees-epsilon
 }
 
 // isClearlyBetterThan reports whether the gain over a worse placement is too large to come from measurement noise. A clear

@@ -9,11 +9,12 @@ import "slices"
 // An exchange solves that. It moves the busy partition although that raises the cost, and then looks for better leaders and
 // brokers for the other busy partitions of both brokers. The exchange is rolled back unless the total cost has fallen.
 const (
-	// exchangePartitions is how many of a broker's busiest partitions take part in exchanges. maxExchangeAttempts is how many
+	// maxExchangeCandidates is how many of a broker's busiest partitions take part in exchanges. maxExchangeAttempts is how many
 	// of these partitions an overloaded broker tries to give away.
-	exchangePartitions, maxExchangeAttempts = 24, 4
-	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps.
-	minExchangeTraffic = 2 * limitMargin
+	maxExchangeCandidates, maxExchangeAttempts = 24, 4
+	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps. It is
+	// twice the margin that the search tries to keep between a broker's traffic and its limit.
+	minExchangeTraffic = 2 * trafficLimitMargin
 	// minWeightForCopies delays the exchanges that copy replicas until leader changes have failed for a while. The weight of
 	// a broker's traffic in the cost grows with each sweep that leaves the broker above its limit. Copies are tried once that
 	// weight exceeds this value.
@@ -26,6 +27,8 @@ func (s *trafficSearch) tryExchanges(allowCopies bool) {
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
 		for k := range l.traffic {
+			// The weight of a broker's traffic in the cost grows with each sweep that leaves the broker above its limit.
+			// Once the weight has reached its maximum, the search has given up on that limit.
 			if l.traffic[k] > l.limit[k] && l.weight[k] < trafficWeightSchedule.maximum {
 				s.reduceTraffic(int32(b), k, allowCopies && l.weight[k] > minWeightForCopies)
 			}
@@ -40,7 +43,7 @@ func (s *trafficSearch) findBusiestPartitions() {
 	}
 	for _, part := range s.busyPartitions {
 		for _, b := range part.target {
-			if l := &s.brokerLoads[b]; len(l.busiestPartitions) < exchangePartitions {
+			if l := &s.brokerLoads[b]; len(l.busiestPartitions) < maxExchangeCandidates {
 				l.busiestPartitions = append(l.busiestPartitions, part)
 			}
 		}
@@ -74,7 +77,7 @@ func (s *trafficSearch) exchangeLeader(part *partitionLoad) bool {
 	for i := 1; i < len(part.target); i++ {
 		if to := part.target[i]; s.isEligibleLeader(part, to) {
 			s.beginExchange()
-			s.setLeader(part, i, s.leaderCost(part, to)+s.skewCost(part, to)-s.leaderCost(part, from)-s.skewCost(part, from))
+			s.setLeader(part, i, s.leaderCost(part, to)+s.leaderSkewCost(part, to)-s.leaderCost(part, from)-s.leaderSkewCost(part, from))
 			if s.finishExchange(part, to, from, false) {
 				return true
 			}
@@ -88,10 +91,13 @@ func (s *trafficSearch) exchangeLeader(part *partitionLoad) bool {
 // replicas as leaders.
 func (s *trafficSearch) exchangeReplica(part *partitionLoad, replica int) bool {
 	from := part.target[replica]
+	// Accept a move however much it raises the cost, unless it includes forbiddenCost, the huge cost of a broker that may
+	// not lead. Half of that value separates the two cases.
 	best := candidateMove{to: -1, costChange: forbiddenCost / 2}
-	s.resetBounds(s.partitions[len(s.partitions)-1].bytes, s.partitions[0].bytes)
+	// findBestMove skips racks by lower bounds for their costs. Make these bounds hold for replicas of all sizes.
+	s.resetCostBounds(s.partitions[len(s.partitions)-1].bytes, s.partitions[0].bytes)
 	s.findBestMove(part, replica,
-		leaderCosts{s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0]), forbiddenCost}, &best)
+		leaderCosts{s.leaderCost(part, part.target[0]) + s.leaderSkewCost(part, part.target[0]), forbiddenCost}, &best)
 	if best.to < 0 {
 		return false
 	}
@@ -146,7 +152,7 @@ func (s *trafficSearch) finishExchange(exchanged *partitionLoad, to, from int32,
 		copy(part.target[:n], assignments[len(assignments)-2*n:])
 		copy(part.baseline[:n], assignments[len(assignments)-n:])
 		assignments = assignments[:len(assignments)-2*n]
-		part.moved = !slices.Equal(part.target, part.baseline)
+		part.movedInRound = !slices.Equal(part.target, part.baseline)
 		s.countPartition(part, 1)
 	}
 	return false
@@ -155,7 +161,7 @@ func (s *trafficSearch) finishExchange(exchanged *partitionLoad, to, from int32,
 // countPartition adds a partition's traffic and replicas to the totals of its brokers, or subtracts them if sign is -1.
 func (s *trafficSearch) countPartition(part *partitionLoad, sign int) {
 	s.countTraffic(part, float64(sign))
-	s.countReplicas(part.partition, sign)
+	s.addToTotals(part.partition, sign)
 	for _, b := range part.target {
 		s.updateCost(b)
 	}

@@ -7,7 +7,7 @@ import (
 
 // This file sets the traffic limits that the planner tries to keep each broker below. Most traffic here is a multiple of the
 // mean of all brokers, so 1 is the traffic of an average broker. A partition is hot if its traffic alone takes its leader
-// close to the limit or above it.
+// close to the limit or above it. Broker.Unplanned is the traffic of partitions that are not part of the plan.
 
 const (
 	// NegligibleTraffic is the threshold below which a plan ignores traffic. It applies to the sum of what the mean broker
@@ -97,8 +97,8 @@ func (p *planner) hotPartitions() (out []Hot) {
 }
 
 // setTrafficLimits converts all traffic to multiples of the mean, and sets the limit of each broker. The limit is normally
-// TrafficAim. Where TrafficAim is clearly unreachable, the limit is higher, because chasing an unreachable limit would copy
-// much data for nothing.
+// TrafficAim, 1.05 times the mean. Where TrafficAim is clearly unreachable, the limit is higher, because chasing an
+// unreachable limit would copy much data for nothing.
 func (s *trafficSearch) setTrafficLimits() {
 	sum, mean := s.clusterTraffic()
 	relativeToMean := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
@@ -106,9 +106,9 @@ func (s *trafficSearch) setTrafficLimits() {
 		s.partitionLoads[i].rates = relativeToMean(s.partitionLoads[i].leaderRates())
 	}
 	for b := range s.brokerLoads {
-		s.brokerLoads[b].unplannedTraffic = relativeToMean(s.brokers[b].Unplanned.asRates())
+		s.brokerLoads[b].trafficOutsidePlan = relativeToMean(s.brokers[b].Unplanned.asRates())
 	}
-	commonLimit := s.limitBesideHotPartitions(relativeToMean(sum))
+	commonLimit := s.markHotAndLimitOtherBrokers(relativeToMean(sum))
 	maxTraffic := s.maxPossibleTraffic()
 	for k := range commonLimit {
 		commonLimit[k] = max(TrafficAim, commonLimit[k], (1+unavoidableSlack)*lowestPossiblePeak(maxTraffic, k, sum[k]/mean[k]))
@@ -126,18 +126,19 @@ func (s *trafficSearch) setTrafficLimits() {
 	}
 }
 
-// limitBesideHotPartitions marks the hot partitions. It assumes that each hot partition gets a leader that leads nothing
+// markHotAndLimitOtherBrokers marks the hot partitions. It assumes that each hot partition gets a leader that leads nothing
 // else, and returns the limit for the other brokers, which share the remaining traffic. The caller passes the cluster's total
 // traffic as remainingTraffic.
 //
 // This limit can exceed TrafficAim. For example, a partition with many consumers uses up its leader's outgoing traffic. That
 // broker can lead nothing else, so the other brokers have to take more than the mean of the producer traffic.
-func (s *trafficSearch) limitBesideHotPartitions(remainingTraffic rates) (limit rates) {
+func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (limit rates) {
 	var hottest rates
 	// The total traffic, as a multiple of the mean, equals the number of brokers.
 	brokers := max(remainingTraffic[leaderBytesIn], remainingTraffic[bytesOut])
 	for i := range s.partitionLoads {
-		if traffic := &s.partitionLoads[i].rates; max(traffic[leaderBytesIn], traffic[bytesOut]) > TrafficAim-limitMargin {
+		// trafficLimitMargin is 0.02, so a partition is hot from 1.03 times the mean broker's traffic.
+		if traffic := &s.partitionLoads[i].rates; max(traffic[leaderBytesIn], traffic[bytesOut]) > TrafficAim-trafficLimitMargin {
 			remainingTraffic.add(traffic, -1)
 			s.partitionLoads[i].hot = true
 			hottest = rates{0, max(hottest[leaderBytesIn], traffic[leaderBytesIn]), max(hottest[bytesOut], traffic[bytesOut])}
@@ -166,7 +167,7 @@ func (s *trafficSearch) maxPossibleTraffic() []rates {
 		}
 	}
 	for i := range maxTraffic {
-		maxTraffic[i].add(&s.brokerLoads[i].unplannedTraffic, 1)
+		maxTraffic[i].add(&s.brokerLoads[i].trafficOutsidePlan, 1)
 		switch b := &s.brokers[i]; {
 		case b.isDestination && b.acceptsLeaders():
 			maxTraffic[i] = rates{infinite, infinite, infinite}
@@ -188,7 +189,7 @@ func (s *trafficSearch) capIncomingTrafficByRack(maxTraffic []rates) {
 	}
 	for _, r := range s.racks {
 		for b := r.first; b < r.end && int(r.end-r.first) == r.remainingBrokers; b++ {
-			maxTraffic[b][bytesIn] = maxPerRack/float64(r.remainingBrokers) + s.brokerLoads[b].unplannedTraffic[bytesIn]
+			maxTraffic[b][bytesIn] = maxPerRack/float64(r.remainingBrokers) + s.brokerLoads[b].trafficOutsidePlan[bytesIn]
 		}
 	}
 }
@@ -230,7 +231,7 @@ func (s *trafficSearch) unavoidableTraffic() []rates {
 		}
 	}
 	for b := range minTraffic {
-		minTraffic[b].add(&s.brokerLoads[b].unplannedTraffic, 1)
+		minTraffic[b].add(&s.brokerLoads[b].trafficOutsidePlan, 1)
 		if r := s.brokers[b].rack; r != s.noRack {
 			minTraffic[b][bytesIn] = max(minTraffic[b][bytesIn], minPerRack/float64(max(1, s.racks[r].remainingBrokers)))
 		}

@@ -9,6 +9,9 @@ import (
 // each aim: traffic within each broker's limit, and even disk usage, replica counts and leader counts. A sweep is one pass
 // over the partitions. It makes each change that lowers the cost by more than a fee, which is charged for every copy and
 // every leader change.
+//
+// After each sweep come exchanges: several changes that are tried together, and kept only if they lower the cost as a whole
+// (traffic_exchange.go). A round consists of the changes that the operation requires, and one search with all its sweeps.
 
 // weightSchedule controls the weight of one term of the cost. The weight starts low, so that the changes that gain
 // most for their fee come first. It grows after each sweep that misses the term's aim. Its maximum limits what is
@@ -68,18 +71,20 @@ func (p *planner) balanceTraffic() {
 			return
 		}
 		improved := p.newSearch().run(alreadyChanged || p.hasIdlePromotedBroker())
-		p.reviseLogDirs()
+		p.rechooseLogDirs()
 		p.orderFollowers()
 		if p.op.Mode == RemoveBrokers {
 			continue
 		}
+		// Make this round's result the starting point of the next round, so that its moves are not charged again.
 		moved := p.commitRound()
 		if !moved && !alreadyChanged && !improved {
 			return
 		}
-		if p.markIgnoredBrokers() {
-			p.setShares()
-			p.recount()
+		// If the round has emptied a broker that may get no replicas, the other brokers' shares grow.
+		if p.omitEmptyOutOfScopeBrokers() {
+			p.computeBrokerShares()
+			p.recountTotals()
 		}
 	}
 }
@@ -89,10 +94,10 @@ func (p *planner) balanceTraffic() {
 func (p *planner) makeRequiredChanges() {
 	switch {
 	case p.op.Mode == RemoveBrokers:
-		p.drain()
+		p.emptyLeavingBrokers()
 	case p.op.balancesReplicas():
 		p.markBrokersToFill()
-		p.evacuateAll()
+		p.moveOffLeavingBrokersOnce()
 		p.fixRacks()
 		p.relieveFullDisks()
 	}
@@ -112,14 +117,16 @@ func (p *planner) newSearch() *trafficSearch {
 	}
 	s.setTrafficLimits()
 	s.recountTraffic()
-	minBusyTraffic := 0.25 / p.meanLeaders // This is an eighth of the mean partition's traffic.
+	// leaderTraffic adds two rates, each of which is 1/meanLeaders for the mean partition. A partition counts as busy above
+	// an eighth of that sum.
+	minBusyTraffic := 0.25 / p.meanLeaders
 	for i := range s.partitionLoads {
 		if part := &s.partitionLoads[i]; part.mayChange && part.leaderTraffic() > minBusyTraffic {
 			s.busyPartitions = append(s.busyPartitions, part)
 		}
 	}
 	slices.SortStableFunc(s.busyPartitions, func(a, b *partitionLoad) int { return cmp.Compare(b.leaderTraffic(), a.leaderTraffic()) })
-	s.busyPartitions = s.busyPartitions[:min(len(s.busyPartitions), exchangePartitions*len(s.brokerLoads)/2)]
+	s.busyPartitions = s.busyPartitions[:min(len(s.busyPartitions), maxExchangeCandidates*len(s.brokerLoads)/2)]
 	return s
 }
 
@@ -129,7 +136,7 @@ func (part *partitionLoad) leaderTraffic() float64 {
 
 func (s *trafficSearch) recountTraffic() {
 	for b := range s.brokerLoads {
-		s.brokerLoads[b].traffic = s.brokerLoads[b].unplannedTraffic
+		s.brokerLoads[b].traffic = s.brokerLoads[b].trafficOutsidePlan
 		s.brokerLoads[b].hotLeaders = 0
 	}
 	for i := range s.partitionLoads {
@@ -181,7 +188,7 @@ func (s *trafficSearch) optimizeLeadersFirst(start *checkpoint) *checkpoint {
 
 // optimize sweeps with growing weights until all aims are met, and returns the best checkpoint so far.
 func (s *trafficSearch) optimize(best *checkpoint, allowCopies bool) *checkpoint {
-	s.setTrafficWeights(trafficWeightSchedule.initial, limitMargin)
+	s.setTrafficWeights(trafficWeightSchedule.initial, trafficLimitMargin)
 	s.setWeights(diskWeightSchedule.initial, replicaWeightSchedule.initial, leaderWeightSchedule.initial)
 	if s.op.Mode == RemoveBrokers {
 		// In a removal, replica counts weigh as much as disk usage, as they do in a removal without measured traffic.
@@ -201,9 +208,9 @@ func (s *trafficSearch) optimize(best *checkpoint, allowCopies bool) *checkpoint
 	return s.undoNeedlessChanges(best, allowCopies)
 }
 
-// undoNeedlessChanges reverts the changes that the traffic limits do not require. Such changes exist because the search tries
-// to bring each broker limitMargin below its limit, and so takes more traffic off the broker than necessary. One more sweep
-// with a much smaller margin reverts them, because reverting a change refunds its fee.
+// undoNeedlessChanges reverts the changes that the traffic limits do not require. Such changes exist because the search
+// tries to bring each broker trafficLimitMargin below its limit, and so takes more traffic off the broker than necessary.
+// One more sweep with a much smaller margin reverts them, because reverting a change refunds its fee.
 func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) *checkpoint {
 	if !best.meetsAims() {
 		return best
@@ -211,7 +218,7 @@ func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) 
 	// This weight is so high that no refunded fee makes up for exceeding a limit.
 	const prohibitiveWeight = 1e6
 	s.restoreCheckpoint(best)
-	s.setTrafficWeights(prohibitiveWeight, limitMargin/20)
+	s.setTrafficWeights(prohibitiveWeight, trafficLimitMargin/20)
 	for b := range s.brokerLoads {
 		l := &s.brokerLoads[b]
 		for k := range l.threshold {
@@ -268,7 +275,7 @@ func (s *trafficSearch) setWeights(diskWeight, replicaWeight, leaderWeight float
 	s.diskWeight = diskWeight
 	s.replicaWeight = replicaWeight
 	s.leaderWeight = leaderWeight
-	s.replicaCostStep = 2 * replicaWeight / (s.meanReplicas * s.meanReplicas)
+	s.costIncreasePerReplica = 2 * replicaWeight / (s.meanReplicas * s.meanReplicas)
 	s.leaderCostStep = 2 * leaderWeight / (s.meanLeaders * s.meanLeaders)
 	for b := range s.brokers {
 		s.updateCost(int32(b))
@@ -289,9 +296,9 @@ func (s *trafficSearch) restoreCheckpoint(saved *checkpoint) {
 	copy(s.assignmentBuffer, saved.assignments)
 	for i := range s.partitions {
 		part := &s.partitions[i]
-		part.moved = !slices.Equal(part.target, part.baseline)
-		part.needsLeader = false
+		part.movedInRound = !slices.Equal(part.target, part.baseline)
+		part.needsNewLeader = false
 	}
-	s.recount()
+	s.recountTotals()
 	s.recountTraffic()
 }

@@ -11,8 +11,8 @@ const (
 	// The fee for a copy is the replica's size divided by the mean bytes per broker, plus copyFee divided by the mean replica
 	// count. The fee for a leader change is leaderFee divided by the mean leader count.
 	copyFee, leaderFee = 0.07, 0.05
-	// limitMargin is how far below its limit the traffic of a broker starts to cost something.
-	limitMargin = 0.02
+	// trafficLimitMargin is how far below its limit the traffic of a broker starts to cost something.
+	trafficLimitMargin = 0.02
 	// skewFee is charged for each partition of a topic that a broker leads above the topic's limit. It is a multiple
 	// of the fee for a leader change.
 	skewFee = 0.2
@@ -20,9 +20,9 @@ const (
 
 // brokerLoad is the traffic of a broker, as multiples of the mean of all brokers.
 type brokerLoad struct {
-	// traffic is the broker's traffic as planned so far. It includes unplannedTraffic, which comes from partitions that are
+	// traffic is the broker's traffic as planned so far. It includes trafficOutsidePlan, which comes from partitions that are
 	// not part of the plan. limit is the traffic to stay below. weight multiplies the cost of the traffic above threshold.
-	traffic, unplannedTraffic, limit, weight rates
+	traffic, trafficOutsidePlan, limit, weight rates
 	// threshold is slightly below limit. Traffic up to the threshold costs nothing.
 	threshold rates
 	// busiestPartitions are the broker's busiest partitions that may change.
@@ -89,9 +89,9 @@ func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
 		out -= part.rates[bytesOut]
 		leaders--
 	}
-	// A broker that leads a hot partition leads few others. To even out the leader counts, the search would give this busiest
-	// broker idle partitions, such as those of __consumer_offsets. Prevent that by treating the broker as if it had far too
-	// many leaders.
+	// A broker with a hot partition is very busy although it leads few partitions. The search would try to even out the
+	// leader counts by making it the leader of idle partitions, such as those of __consumer_offsets. Prevent that by
+	// treating the broker as if it already led far too many partitions.
 	if l.hotLeaders > 0 && !part.hot && b != part.baselineLeader {
 		leaders = max(leaders, int(2*s.meanLeaders)+1)
 	}
@@ -108,9 +108,9 @@ func (s *trafficSearch) nextLeaderCost(leaders int) float64 {
 	return s.leaderCostStep * (float64(leaders) - s.meanLeaders + 0.5)
 }
 
-// skewCost returns the cost of the leader skew if a broker leads a partition, or forbiddenCost if the broker may not lead
+// leaderSkewCost returns the cost of the leader skew if a broker leads a partition, or forbiddenCost if the broker may not lead
 // it. Leader skew means that a broker leads too many partitions of one topic. The result is never negative.
-func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
+func (s *trafficSearch) leaderSkewCost(part *partitionLoad, b int32) float64 {
 	if !s.isEligibleLeader(part, b) {
 		return forbiddenCost
 	}
@@ -131,9 +131,9 @@ func (s *trafficSearch) sweep(allowCopies bool) {
 	for _, part := range s.busyPartitions {
 		s.chooseLeader(part)
 	}
-	s.updateMinCrowding()
+	s.updateMinCrowdingCosts()
 	for block := range slices.Chunk(s.partitionLoads, blockSize) {
-		s.resetBounds(block[len(block)-1].bytes, block[0].bytes)
+		s.resetCostBounds(block[len(block)-1].bytes, block[0].bytes)
 		for i := range block {
 			if block[i].mayChange {
 				s.improvePartition(&block[i], allowCopies)
@@ -159,8 +159,8 @@ func (s *trafficSearch) improvePartition(part *partitionLoad, allowCopies bool) 
 	}
 }
 
-// resetBounds recomputes s.bounds for replicas with sizes from minSize to maxSize, and s.fewestLeaders.
-func (s *trafficSearch) resetBounds(minSize, maxSize int64) {
+// resetCostBounds recomputes s.bounds for replicas with sizes from minSize to maxSize, and s.fewestLeaders.
+func (s *trafficSearch) resetCostBounds(minSize, maxSize int64) {
 	s.bounds.reset(s.planner, minSize, maxSize)
 	s.fewestLeaders = len(s.partitionLoads)
 	for i := range s.brokers {
@@ -176,12 +176,12 @@ type leaderCosts struct{ leader, runnerUp float64 }
 
 // chooseLeader makes the cheapest replica the preferred leader.
 func (s *trafficSearch) chooseLeader(part *partitionLoad) leaderCosts {
-	s.evaluations += len(part.target)
-	costBefore := s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0])
+	s.effortForTests += len(part.target)
+	costBefore := s.leaderCost(part, part.target[0]) + s.leaderSkewCost(part, part.target[0])
 	best := 0
 	costs := leaderCosts{costBefore, forbiddenCost}
 	for i, b := range part.target[1:] {
-		cost := s.leaderCost(part, b) + s.skewCost(part, b)
+		cost := s.leaderCost(part, b) + s.leaderSkewCost(part, b)
 		if cost < costs.leader-epsilon && cost < forbiddenCost/2 {
 			best = i + 1
 			costs.leader, cost = cost, costs.leader
@@ -230,7 +230,8 @@ func (s *trafficSearch) findBestMove(part *partitionLoad, replica int, costs lea
 	fee := float64(part.bytes)/s.meanBytes + s.feePerCopy
 	l := &s.brokerLoads[from]
 	in := part.rates[bytesIn]
-	gain, _ := s.removalGain(part.partition, from, fee, 0)
+	const costToBeat = 0 // It affects only the second result, a shortcut that this search does not use.
+	gain, _ := s.removalGain(part.partition, from, fee, costToBeat)
 	removed := removal{replica, gain + l.costOfAdding(bytesIn, l.traffic[bytesIn]-in, in) + costs.leader, costs.leader}
 	if replica == 0 {
 		removed.otherLeaderCost = costs.runnerUp
@@ -247,7 +248,8 @@ func (s *trafficSearch) applyMove(part *partitionLoad, move candidateMove) {
 	s.moveReplica(part.partition, move.replica, move.to)
 	s.countTraffic(part, 1)
 	if s.brokers[from].isDestination {
-		s.bounds.includeBroker(&s.costs[from])
+		// The old broker has become cheaper, so the lower bound for the cost in its rack may have to fall.
+		s.bounds.includeBroker(&s.brokerCosts[from])
 	}
 	if costChange := s.undo.costChange; move.becomesLeader {
 		s.setLeader(part, move.replica, 0)
@@ -266,15 +268,16 @@ func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, b
 		return // This is the fast path for most replicas.
 	}
 	bytes := float64(part.bytes)
-	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
+	othersInOwnRack := s.otherReplicasInRack(part.partition, removed.replica, s.brokerCosts[part.target[removed.replica]].rack)
 	s.bounds.setSize(bytes)
 	for r, rack := range s.racks {
-		if s.bounds.forSize[r]+minOtherCosts >= best.costChange || s.rackPeers(part.partition, removed.replica, int32(r)) > ownRackPeers {
+		if s.bounds.minCostByRack[r]+minOtherCosts >= best.costChange ||
+			s.otherReplicasInRack(part.partition, removed.replica, int32(r)) > othersInOwnRack {
 			continue
 		}
-		s.evaluations += int(rack.end - rack.first)
+		s.effortForTests += int(rack.end - rack.first)
 		for to := rack.first; to < rack.end; to++ {
-			if cost := s.costs[to].forSize(bytes); cost+minOtherCosts < best.costChange {
+			if cost := s.brokerCosts[to].forSize(bytes); cost+minOtherCosts < best.costChange {
 				s.tryBroker(part, removed, to, cost, best)
 			}
 		}
@@ -283,14 +286,14 @@ func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, b
 
 // tryBaselineBrokers evaluates the brokers that the partition has left. Moving a replica back refunds its fee.
 func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal, fee float64, best *candidateMove) {
-	if !part.moved {
+	if !part.movedInRound {
 		return
 	}
-	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
+	othersInOwnRack := s.otherReplicasInRack(part.partition, removed.replica, s.brokerCosts[part.target[removed.replica]].rack)
 	for i, to := range part.baseline {
-		if curve := &s.costs[to]; to != part.target[i] && !curve.leaving &&
-			s.rackPeers(part.partition, removed.replica, curve.rack) <= ownRackPeers {
-			s.tryBroker(part, removed, to, curve.forSize(float64(part.bytes))-fee, best)
+		if originBroker := &s.brokerCosts[to]; to != part.target[i] && !originBroker.leaving &&
+			s.otherReplicasInRack(part.partition, removed.replica, originBroker.rack) <= othersInOwnRack {
+			s.tryBroker(part, removed, to, originBroker.forSize(float64(part.bytes))-fee, best)
 		}
 	}
 }
@@ -300,10 +303,10 @@ func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal
 // many replicas of one topic on the broker.
 func (s *trafficSearch) tryBroker(part *partitionLoad, removed *removal, to int32, cost float64, best *candidateMove) {
 	l := &s.brokerLoads[to]
-	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowding(part.partition, to) - removed.savedCost
+	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowdingCost(part.partition, to) - removed.savedCost
 	leaderCost := s.leaderCost(part, to)
 	if leaderCost < removed.otherLeaderCost {
-		leaderCost += s.skewCost(part, to)
+		leaderCost += s.leaderSkewCost(part, to)
 	}
 	cost += min(leaderCost, removed.otherLeaderCost)
 	if cost < best.costChange && s.canTakeReplica(part.partition, to) {

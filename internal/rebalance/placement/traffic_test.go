@@ -142,7 +142,7 @@ func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 	}
 }
 
-func TestTrafficOfPartitionsOutsideThePlanCountsWhenChoosingLeaders(t *testing.T) {
+func TestBrokerGetsNoBusyLeadersWhenOtherPartitionsAlreadyLoadIt(t *testing.T) {
 	w := busyWorld(3, 3, 12, placement.Leaders)
 	w.brokers[1].Unplanned = placement.ReplicaTraffic(6*mb, 6*mb, 3, true)
 	_, after := w.planned(t)

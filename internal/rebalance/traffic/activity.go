@@ -9,12 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// A blind spot is traffic that the Sampler misses or may have wrong. A "doubt" in this file is the reason of the blind spot
-// that affects a figure, such as RareCommits. It is empty if the figure is reliable.
+// The Sampler misses some traffic, or may measure it wrongly. Each such case is called a blind spot, and has a fixed reason,
+// such as RareCommits. The fields named Doubt hold that reason for a figure that is uncertain, and are empty for a reliable
+// figure.
 
-// Activity is what the brokers really send and receive, including consumers that replay old records, replicas that catch
-// up, and reads from followers. A Measurement, the input of rebalance plans, leaves such traffic out, because it is
-// temporary or would not move with a partition's leader. Rates are per second.
+// Activity is all traffic that the brokers really send and receive. Unlike a Measurement, which has only the steady traffic
+// that rebalance plans use, it includes consumers that replay old records, replicas that catch up, and reads from followers.
+// Such traffic is temporary or would not move with a partition's leader. Rates are per second.
 type Activity struct {
 	Window       Window
 	Registration observed.Registration
@@ -37,8 +38,8 @@ type PartitionActivity struct {
 	Measured bool
 	// Bytes and Records are what producers write.
 	Bytes, Records float64
-	// SteadyOut is the bytes out that a Measurement, and therefore a plan, assumes: Bytes times the number of consumer
-	// groups that read the partition regularly.
+	// SteadyOut is the consumer traffic that rebalance plans assume. It is the field Bytes multiplied by the number of
+	// consumer groups that read the partition regularly.
 	SteadyOut float64
 	Followers []Follower
 	Reads     []Read
@@ -83,7 +84,7 @@ func (s *Sampler) Activity() *Activity {
 	a.Registration.Brokers = slices.DeleteFunc(slices.Clone(a.Registration.Brokers), s.isRetired)
 	var w windowSpan
 	a.Window, w = s.currentWindow()
-	blindSpots, byPartition := blindSpotNames{}, make(map[*partition]*PartitionActivity, len(s.partitions))
+	blindSpots, byPartition := affectedNamesByReason{}, make(map[*partition]*PartitionActivity, len(s.partitions))
 	for i, p := range slices.SortedFunc(maps.Values(s.partitions), func(a, b *partition) int { return observed.Compare(a.name, b.name) }) {
 		a.Partitions[i], byPartition[p] = s.activityOf(p, w, blindSpots), &a.Partitions[i]
 		if p.leaderChangedAt > w.from && byPartition[p].Bytes > 0 {
@@ -109,21 +110,23 @@ func (s *Sampler) Activity() *Activity {
 }
 
 // activityOf returns the traffic of a partition's producers and followers. addRead adds the consumers later.
-func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots blindSpotNames) PartitionActivity {
-	written, doubt := p.writtenIn(w, blindSpots)
-	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: isMeasured(doubt), Bytes: written.bytes, Records: written.records, Doubt: doubt}
+func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots affectedNamesByReason) PartitionActivity {
+	written, blindSpotReason := p.writtenIn(w, blindSpots)
+	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: hasRateDespite(blindSpotReason),
+		Bytes: written.bytes, Records: written.records, Doubt: blindSpotReason}
 	a.Replicas, a.InSync, a.Size = p.replicas, p.inSync, p.last.bytes
-	if doubt == "" && p.firstSampledAt > w.from && written.bytes > 0 {
+	if blindSpotReason == "" && p.firstSampledAt > w.from && written.bytes > 0 {
 		a.Doubt = NewTopics
 		blindSpots.add(NewTopics, p.name.Topic)
 	}
 	for _, broker := range p.replicas {
-		if _, running := s.byLeader[broker]; broker == p.leader || !running {
+		if _, running := s.ledByRunningBroker[broker]; broker == p.leader || !running {
 			continue
 		}
 		f := Follower{Broker: broker, Bytes: written.bytes}
 		if c := s.followerMeters[followerKey{p, broker}]; c != nil {
-			if f.Bytes = c.rate(w, written.bytes); c.missedAt >= w.from && p.last.bytes > 0 {
+			// PartialCopies means that only a part of what the follower copied from the leader may have been measured.
+			if f.Bytes = c.rate(w, written.bytes); c.growthUnobservedAt >= w.from && p.last.bytes > 0 {
 				f.Doubt = PartialCopies
 				blindSpots.add(PartialCopies, p.name.Topic)
 			}
@@ -135,25 +138,25 @@ func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots blindSpotNam
 
 // addRead adds to a partition's activity what one consumer group reads. It skips idle groups that read nothing.
 func (s *Sampler) addRead(activity *PartitionActivity, g *group, consumer *consumption, p *partition, w windowSpan,
-	blindSpots blindSpotNames) {
+	blindSpots affectedNamesByReason) {
 	reading := g.estimateRead(consumer, p, w, throughput{activity.Bytes, activity.Records})
 	if reading.steady {
 		activity.SteadyOut += activity.Bytes
 	}
-	// A group that has not committed yet is normally assumed to read what is written. This group waits behind an open
-	// transaction, so it reads nothing.
-	if consumer.atStableOffset && reading.doubt == RareCommits && consumer.progress == nil {
-		reading.throughput, reading.doubt = throughput{}, StalledGroups
+	// A group that has not been seen to commit is normally assumed to read what is written. But if an open transaction
+	// blocks the group, it reads nothing.
+	if consumer.atStableOffset && reading.blindSpotReason == RareCommits && consumer.progress == nil {
+		reading.throughput, reading.blindSpotReason = throughput{}, StalledGroups
 	}
-	if reading.bytes == 0 && reading.doubt == "" && g.isIdle(w.to) {
+	if reading.bytes == 0 && reading.blindSpotReason == "" && g.isIdle(w.to) {
 		if consumer.lag() > maxTransactionMarkers {
 			blindSpots.add(IdleGroups, g.Name)
 		}
 		return
 	}
 	read := Read{Group: g.Name, Member: consumer.member, Bytes: reading.bytes, Records: reading.records,
-		Lag: consumer.lag(), Doubt: reading.doubt}
-	read.Stalled = reading.doubt == StalledGroups && consumer.member != nil
+		Lag: consumer.lag(), Doubt: reading.blindSpotReason}
+	read.Stalled = reading.blindSpotReason == StalledGroups && consumer.member != nil
 	read.Blocked = read.Stalled && consumer.atStableOffset
 	if consumer.offsetsSeenAt == 0 {
 		read.Lag = -1
@@ -191,9 +194,9 @@ func (s *Sampler) isRetired(b observed.Broker) bool {
 }
 
 // addClusterDoubts fills in Activity.BrokerDoubts for the blind spots that are not tied to one partition.
-func (s *Sampler) addClusterDoubts(a *Activity, blindSpots blindSpotNames) {
-	running := slices.Collect(maps.Keys(s.byLeader))
-	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.logErrors))...)
+func (s *Sampler) addClusterDoubts(a *Activity, blindSpots affectedNamesByReason) {
+	running := slices.Collect(maps.Keys(s.ledByRunningBroker))
+	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.sampleErrByBroker))...)
 	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {
 		if len(blindSpots[reason]) > 0 || reason == UnmeasuredGroups && len(s.groupErrors) > 0 {

@@ -92,10 +92,10 @@ var blindSpotMessages = []struct{ reason, noun, text string }{
 	{UnknownTopicOptions, "topic", "The configs of %s could not be read, so compaction or compression may hide traffic: grant DESCRIBE_CONFIGS on topics."},
 }
 
-// blindSpotNames maps the reason of a blind spot to the affected topics, partitions or groups.
-type blindSpotNames map[string]map[string]bool
+// affectedNamesByReason maps the reason of a blind spot to the affected topics, partitions or groups.
+type affectedNamesByReason map[string]map[string]bool
 
-func (n blindSpotNames) add(reason, name string) {
+func (n affectedNamesByReason) add(reason, name string) {
 	if reason == "" {
 		return
 	}
@@ -105,9 +105,9 @@ func (n blindSpotNames) add(reason, name string) {
 	n[reason][name] = true
 }
 
-// addPartition records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the size of
-// its records could not be determined.
-func (n blindSpotNames) addPartition(p *partition, hasWrites, sizeUnknown bool) {
+// addIfBytesInUncertain records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the
+// size of its records could not be determined.
+func (n affectedNamesByReason) addIfBytesInUncertain(p *partition, hasWrites, sizeUnknown bool) {
 	storage, known := p.topic.storage.Get()
 	switch {
 	case sizeUnknown:
@@ -121,27 +121,28 @@ func (n blindSpotNames) addPartition(p *partition, hasWrites, sizeUnknown bool) 
 }
 
 // addGroup records a consumer group that could not be described, or that the Sampler does not follow completely.
-func (n blindSpotNames) addGroup(g *group, now timestamp) {
+func (n affectedNamesByReason) addGroup(g *group, now timestamp) {
 	switch {
 	case errors.Is(g.err, observed.ErrAuthorization):
 		n.add(HiddenGroups, g.Name)
 	case g.err != nil:
 		n.add(UnmeasuredGroups, g.Name)
-	case g.mayReadUnnoticed(now):
+	// The Sampler limits how many groups and partitions it tracks.
+	case g.mayReadUntrackedPartitions(now):
 		n.add(TooManyGroups, g.Name)
 	}
 }
 
 // describeBlindSpots returns at most one blind spot for each reason, the most serious first. It first adds the Sampler's
 // own problems to affected, such as failed requests. messageOverrides replaces texts of blindSpotMessages, by reason.
-func (s *Sampler) describeBlindSpots(affected blindSpotNames, messageOverrides map[string]string) (spots []BlindSpot) {
+func (s *Sampler) describeBlindSpots(affected affectedNamesByReason, messageOverrides map[string]string) (spots []BlindSpot) {
 	for _, g := range s.groups {
 		affected.addGroup(g, s.timestamp(s.lastSampleAt))
 	}
 	if s.ignoredGroup != "" {
 		affected.add(TooManyGroups, s.ignoredGroup)
 	}
-	brokerErrors := maps.Clone(s.logErrors)
+	brokerErrors := maps.Clone(s.sampleErrByBroker)
 	listGroupsDenied := false
 	for broker, err := range s.groupErrors {
 		if errors.Is(err, observed.ErrAuthorization) {

@@ -39,6 +39,9 @@ const (
 	maxIdleCheckInterval = time.Minute
 )
 
+// maxClientIDLength limits how much of a member's client ID is kept.
+const maxClientIDLength = 300
+
 // group is the known state of a consumer group.
 type group struct {
 	observed.ListedGroup
@@ -51,9 +54,9 @@ type group struct {
 	// firstListedAt and listedAt are when a broker first and last listed the group. describeAttemptedAt is the time of the
 	// last attempt to describe the group, even if that failed. activeAt is when the group last had members or new commits.
 	firstListedAt, listedAt, describeAttemptedAt, activeAt timestamp
-	// mayBeBehind reports that the group may not be keeping up with the producers. Its read rate then has to be computed from
+	// mayLag reports that the group may not be keeping up with the producers. Its read rate then has to be computed from
 	// the times of its commits, so it is described in every sample.
-	mayBeBehind bool
+	mayLag bool
 	// partlyTracked reports that some of the group's partitions are not tracked, because maxTrackedPartitions was reached.
 	partlyTracked bool
 	err           error
@@ -69,6 +72,7 @@ func (g *group) unchangedFor(now timestamp) time.Duration {
 
 // isCheckDue reports whether an idle group should be described again. The longer the group has been idle, the longer the wait.
 func (g *group) isCheckDue(now timestamp, window time.Duration) bool {
+	// A tracked group waits an eighth (1/periodsPerWindow) of the time for which it has been idle.
 	wait := min(g.unchangedFor(now)/periodsPerWindow, maxIdleCheckInterval)
 	if g.partitions == nil {
 		wait = max(g.unchangedFor(now)/2, min(window/4, maxIdleCheckInterval))
@@ -103,8 +107,8 @@ func (s *Sampler) newGroupUpdate() *groupUpdate {
 func (s *Sampler) refreshGroups(ctx context.Context) {
 	u := s.newGroupUpdate()
 	s.ignoredGroup = ""
-	s.groupErrors = observed.AskEach(slices.Sorted(maps.Keys(s.byLeader)), func(broker int32) error {
-		if err := s.logErrors[broker]; err != nil {
+	s.groupErrors = observed.AskEach(slices.Sorted(maps.Keys(s.ledByRunningBroker)), func(broker int32) error {
+		if err := s.sampleErrByBroker[broker]; err != nil {
 			return err
 		}
 		listed, err := s.kafka.ListGroups(ctx, broker)
@@ -119,7 +123,7 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 		tooManyIdle := u.idleGroups > maxTrackedIdleGroups || u.idlePartitions > maxTrackedIdlePartitions
 		if tooManyIdle && g.partitions != nil && g.unchangedFor(u.now) > max(s.window, longestCommitInterval) {
 			u.idleGroups, u.idlePartitions = u.idleGroups-1, u.idlePartitions-len(g.partitions)
-			g.partitions, g.mayBeBehind, g.partlyTracked = nil, false, false
+			g.partitions, g.mayLag, g.partlyTracked = nil, false, false
 		}
 		maps.DeleteFunc(g.partitions, func(_ *partition, consumer *consumption) bool {
 			return g.describeAttemptedAt.since(consumer.observedAt) > s.window
@@ -130,13 +134,13 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 	}
 }
 
-// describeGroupsThatMayBeBehind describes the groups that have mayBeBehind set, to learn the times of their commits more
+// describeGroupsThatMayLag describes the groups that have mayLag set, to learn the times of their commits more
 // precisely. It runs in every sample that does not call refreshGroups.
-func (s *Sampler) describeGroupsThatMayBeBehind(ctx context.Context) {
+func (s *Sampler) describeGroupsThatMayLag(ctx context.Context) {
 	u, byCoordinator := s.newGroupUpdate(), map[int32][]observed.ListedGroup{}
 	for _, g := range s.groups {
-		if _, running := s.byLeader[g.coordinator]; g.mayBeBehind && running && !g.isIdle(u.now) &&
-			s.logErrors[g.coordinator] == nil {
+		if _, running := s.ledByRunningBroker[g.coordinator]; g.mayLag && running && !g.isIdle(u.now) &&
+			s.sampleErrByBroker[g.coordinator] == nil {
 			byCoordinator[g.coordinator] = append(byCoordinator[g.coordinator], g.ListedGroup)
 		}
 	}
@@ -196,7 +200,7 @@ func (u *groupUpdate) recordDescription(g *group, described observed.Group) {
 	if g.partitions == nil {
 		return
 	}
-	g.mayBeBehind, g.partlyTracked = false, false
+	g.mayLag, g.partlyTracked = false, false
 	for _, name := range described.Assigned {
 		if consumer, _ := u.consumptionOf(g, name); consumer != nil {
 			consumer.recordAssignment(u.now, g.describedAt[1])
@@ -209,11 +213,11 @@ func (u *groupUpdate) recordDescription(g *group, described observed.Group) {
 				*consumer = consumption{observedAt: u.now} // the offsets were reset after the members had left
 			}
 			consumer.recordCommit(u.now, c.Offset, p.last)
-			g.mayBeBehind = g.mayBeBehind || consumer.needsFrequentSamples(u.now, u.window)
+			g.mayLag = g.mayLag || consumer.needsFrequentSamples(u.now, u.window)
 		}
 	}
 	for _, m := range described.Members {
-		member := &observed.Member{ClientID: words.CutEnd(m.ClientID, maxCauseLength), Host: m.Host, Rack: m.Rack, RackUnknown: m.RackUnknown}
+		member := &observed.Member{ClientID: words.CutEnd(m.ClientID, maxClientIDLength), Host: m.Host, Rack: m.Rack, RackUnknown: m.RackUnknown}
 		for _, name := range m.Assigned {
 			if consumer := g.partitions[u.partitions[name]]; consumer != nil {
 				consumer.member = member
@@ -263,9 +267,9 @@ func (u *groupUpdate) consumptionOf(g *group, name observed.TopicPartition) (*co
 	return consumer, p
 }
 
-// mayReadUnnoticed reports whether a group may be reading partitions that are not tracked. That is possible for a partly
-// tracked group, and for an untracked group that has not been watched long enough to be sure that it is idle.
-func (g *group) mayReadUnnoticed(now timestamp) bool {
+// mayReadUntrackedPartitions reports whether a group may be reading partitions that are not tracked. That is possible for a
+// partly tracked group, and for an untracked group that has not been watched long enough to be sure that it is idle.
+func (g *group) mayReadUntrackedPartitions(now timestamp) bool {
 	return g.partlyTracked || g.partitions == nil && g.err == nil &&
 		(g.describedAt[1] == 0 || g.unchangedFor(now) < longestCommitInterval)
 }

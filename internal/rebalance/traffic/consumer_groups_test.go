@@ -22,7 +22,7 @@ func (w *world) sampleFor(t *testing.T, s *traffic.Sampler, d time.Duration, eac
 	}
 }
 
-func TestGroupWithoutMembersCountsAsReadingUntilItsRareCommitsStop(t *testing.T) {
+func TestConsumerGroupIsMeasuredEvenIfItCommitsRarely(t *testing.T) {
 	for _, every := range []time.Duration{time.Minute, 90 * time.Second, 2 * time.Minute, 3 * time.Minute, 5 * time.Minute} {
 		w := newWorld(nil)
 		w.kafka.Consume("billing", simulated.Group{Topics: topics, WithoutMembers: true, CommitsEvery: every})
@@ -43,7 +43,7 @@ func TestGroupWithoutMembersCountsAsReadingUntilItsRareCommitsStop(t *testing.T)
 	}
 }
 
-func TestAbandonedGroupsTakeLittleMemoryAndFewRequests(t *testing.T) {
+func TestSamplerStaysCheapWhenManyConsumerGroupsAreUnused(t *testing.T) {
 	const groups = 2000
 	heap := func() int64 {
 		var stats runtime.MemStats

@@ -18,8 +18,8 @@ const (
 	recentCommitAge    = 12 * time.Second
 	// missedCommitAfter is the time after which a consumer with the default interval should have committed.
 	missedCommitAfter = autoCommitInterval + time.Second
-	// laggingAfter decides when a group counts as lagging. That is the case if the log ended at some offset at least this
-	// long ago, and the group has committed twice since then without reaching that offset.
+	// laggingAfter decides when a group counts as lagging. The Sampler notes the log end offset at some moment. The group is
+	// lagging if it has not reached that offset after this much time, although it has committed twice since then.
 	laggingAfter = 10 * time.Second
 	// stalledAfter is how long a group member may go without a commit before it counts as stopped. It applies until the
 	// member's commit interval is known. It is long because Kafka Connect commits only once a minute
@@ -58,8 +58,8 @@ type consumption struct {
 	committedOffset, endOffset        int64
 	firstLag                          int64
 	offsetsFirstSeenAt, offsetsSeenAt timestamp
-	// waitingSince is when the group last committed, or had nothing to read.
-	waitingSince timestamp
+	// lastCommitOrNoLagAt is the last time at which the group had a new commit, or had no consumer lag.
+	lastCommitOrNoLagAt timestamp
 	// atStableOffset reports that FindOpenTransactions has found the committed offset just before an open transaction.
 	atStableOffset bool
 	// progress is nil until the committed offset changes.
@@ -76,12 +76,12 @@ type commitProgress struct {
 	// first.
 	lastAdvance float32
 	committedAt [3]timestamp
-	// behind reports that the last commit was not near the end of the log. unsteadyAt is when the consumer was last seen
+	// behind reports that the last commit was not near the end of the log. lastBehindAt is when the consumer was last seen
 	// not keeping up: the time of the last commit that was behind, or of the first commit after catching up.
-	behind     bool
-	unsteadyAt timestamp
-	// burstAt is when the consumer's rate last changed sharply.
-	burstAt timestamp
+	behind       bool
+	lastBehindAt timestamp
+	// paceChangedAt is when the consumer's rate last changed sharply.
+	paceChangedAt timestamp
 	// targetOffset was the log end offset at targetSetAt. Whenever the group reaches it, the current log end offset becomes
 	// the next target. laggedAt is when the group last took too long to reach the target (see laggingAfter).
 	targetOffset          int64
@@ -112,7 +112,7 @@ func (c *consumption) recordCommit(now timestamp, commit int64, log logState) {
 		c.recordProgress(now, commit, log)
 	}
 	if changed || c.lag() <= maxTransactionMarkers {
-		c.waitingSince = now
+		c.lastCommitOrNoLagAt = now
 	}
 	c.committedOffset, c.endOffset, c.offsetsFirstSeenAt, c.offsetsSeenAt =
 		commit, log.endOffset, cmp.Or(c.offsetsFirstSeenAt, now), now
@@ -147,11 +147,13 @@ func (c *consumption) recordProgress(now timestamp, commit int64, log logState) 
 	// Offsets far beyond the end of the log cannot have been read, and a commit that goes backward counts as zero.
 	advance := float32(max(min(commit, max(log.endOffset+lagAllowanceFor(commitDelay), readFrom))-readFrom, 0))
 	if p.committedAt[1] != 0 {
-		// A commit is noticed only at the next sample. That distorts either the size of an advance or its rate, but not
-		// both. The consumer has therefore changed its pace only if both differ sharply from the previous advance.
+		// A commit is noticed only at the next sample, so a steady consumer can look uneven in two ways. If a commit is
+		// noticed late, the advance has its usual size, but its rate looks lower. If two commits are noticed as one, the
+		// advance is larger, but its rate is as usual. The consumer has therefore changed its pace only if both the size and
+		// the rate differ sharply from the previous advance.
 		intervalRatio := float32(commitInterval) / float32(p.committedAt[0].since(p.committedAt[1]))
 		if differSharply(advance, p.lastAdvance) && differSharply(advance, p.lastAdvance*intervalRatio) {
-			p.burstAt = now
+			p.paceChangedAt = now
 		}
 	}
 	p.lastAdvance = advance
@@ -161,7 +163,7 @@ func (c *consumption) recordProgress(now timestamp, commit int64, log logState) 
 
 	wasBehind := p.behind
 	if p.behind = log.endOffset-commit > lagAllowanceFor(elapsed+commitDelay); p.behind || wasBehind {
-		p.unsteadyAt = now
+		p.lastBehindAt = now
 	}
 	switch {
 	case commit+maxTransactionMarkers >= min(p.targetOffset, log.endOffset):
@@ -181,7 +183,7 @@ func (c *consumption) needsFrequentSamples(now timestamp, window time.Duration) 
 	if c.progress == nil {
 		return c.lag() > maxTransactionMarkers && now.since(c.offsetsFirstSeenAt) < recentCommitAge
 	}
-	return c.progress.unsteadyAt != 0 && now.since(c.progress.unsteadyAt) < window
+	return c.progress.lastBehindAt != 0 && now.since(c.progress.lastBehindAt) < window
 }
 
 // commitIntervals returns the shorter and the longer of the last two times between commits; zero before the second commit.

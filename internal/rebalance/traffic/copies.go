@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// This file measures the replication traffic of followers that are new or catching up. Such a follower fetches more or less
-// than producers write, so its traffic is taken from the growth of its log on disk.
+// This file measures the replication traffic of followers that are new or catching up. Such a follower does not fetch at the
+// rate at which producers write, so its traffic is taken from the growth of its log on disk.
 
 // followerKey identifies the replica of a partition on one broker.
 type followerKey struct {
@@ -26,8 +26,9 @@ type followerMeter struct {
 	// inSyncUntil is when an existing replica was first seen out of sync, and is zero for a new replica. Until that time,
 	// the replica is assumed to have fetched what producers wrote. behindAt is when the replica was last seen out of sync.
 	inSyncUntil, behindAt timestamp
-	// missedAt is the last time at which the growth could not be observed.
-	missedAt timestamp
+	// growthUnobservedAt is the last time at which the growth could not be observed. The follower may then have fetched more
+	// than was measured, which Sampler.Activity reports.
+	growthUnobservedAt timestamp
 }
 
 // watchFollowers starts or continues to measure the followers of a partition that are new or out of sync. described is the
@@ -56,7 +57,8 @@ func (s *Sampler) followerLogSizes(broker int32, dirs []observed.LogDir) map[*pa
 		if r.broker != broker {
 			continue
 		}
-		if log, dir := observed.FindReplica(dirs, r.partition.name, false); dir >= 0 {
+		const futureReplica = false // Ignore the unfinished copy of a move between log directories.
+		if log, dir := observed.FindReplica(dirs, r.partition.name, futureReplica); dir >= 0 {
 			sizes[r.partition] = log.Bytes
 		}
 	}
@@ -72,11 +74,12 @@ func (s *Sampler) recordFollowerGrowth(samples map[int32]brokerSample) {
 		switch {
 		case now.since(c.behindAt) > s.window+s.window/4:
 			delete(s.followerMeters, r)
-		case !reported && c.size < 0: // A restarted broker may already be fetching before it reports a size.
-			c.missedAt = now
+		case !reported && c.size < 0:
+			// A restarted broker may already be fetching before it reports a size, and those bytes are not counted.
+			c.growthUnobservedAt = now
 		case !reported:
 		case size < c.size: // retention or truncation hides the growth
-			c.size, c.missedAt = size, now
+			c.size, c.growthUnobservedAt = size, now
 		case c.size >= 0:
 			c.fetched[0] += float32(size - c.size)
 			fallthrough

@@ -17,14 +17,14 @@ const (
 	rackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 )
 
-func (s *Sampler) refreshRacksAndSelector(ctx context.Context) {
+func (s *Sampler) refreshRacksAndReplicaSelector(ctx context.Context) {
 	s.racks = map[int32]string{}
 	for _, b := range s.registration.Brokers {
 		if b.Rack != "" {
 			s.racks[b.ID] = b.Rack
 		}
 	}
-	if now := s.clock.Now(); len(s.racks) > 0 && now.Sub(s.selectorReadAt) >= topicConfigInterval {
+	if now := s.clock.Now(); len(s.racks) > 0 && now.Sub(s.selectorReadAt) >= configRefreshInterval {
 		configs, err := s.kafka.BrokerOptions(ctx, []string{selectorConfig})
 		s.selector, s.selectorReadAt = observed.From(configs[selectorConfig], err), now
 	}

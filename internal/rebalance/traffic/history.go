@@ -64,8 +64,8 @@ func (h *History) expire(next *Measurement) {
 // Latest returns the measurement that was added last.
 func (h *History) Latest() *Measurement { return h.lastMeasurement }
 
-// Mean returns the mean rate of each partition over the time in which it was measured, with the blind spots of the
-// latest measurement. The History must not be empty.
+// Mean returns the mean rate of each partition over the time in which it was measured. The result's BlindSpots, the notes on
+// traffic that is missing or uncertain, are those of the latest measurement. The History must not be empty.
 func (h *History) Mean() *Measurement {
 	m := &Measurement{Window: Window{From: h.startTimes[1], To: h.lastMeasurement.Window.To},
 		Rates: make(map[observed.TopicPartition]Rate, len(h.sums)), BlindSpots: h.lastMeasurement.BlindSpots}

@@ -55,10 +55,10 @@ func (s *Sampler) Measurement() *Measurement {
 	if !s.coversWindow() {
 		return nil
 	}
-	window, w := s.currentWindow()
-	m, blindSpots := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, blindSpotNames{}
+	window, w := s.currentWindow() // w is the same window in the Sampler's compact timestamps.
+	m, blindSpots := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, affectedNamesByReason{}
 	for name, p := range s.partitions {
-		if written, doubt := p.writtenIn(w, blindSpots); isMeasured(doubt) {
+		if written, blindSpotReason := p.writtenIn(w, blindSpots); hasRateDespite(blindSpotReason) {
 			m.Rates[name] = Rate{In: written.bytes}
 		}
 	}
@@ -76,7 +76,7 @@ func (s *Sampler) Measurement() *Measurement {
 
 // addSteadyReads adds one consumer group to the bytes out. For each partition that the group reads regularly, the bytes out
 // grow by the partition's bytes in. A blind spot is recorded where the group's actual reads may differ from that.
-func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w windowSpan, blindSpots blindSpotNames) {
+func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w windowSpan, blindSpots affectedNamesByReason) {
 	var actualRate, steadyRate float64
 	for p, consumer := range g.partitions {
 		rate, measured := rates[p.name]
@@ -85,11 +85,11 @@ func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *grou
 		}
 		written, _ := p.writtenIn(w, blindSpots)
 		read := g.estimateRead(consumer, p, w, written)
-		if read.steady && read.doubt == StalledGroups {
-			read.doubt = RareCommits
+		if read.steady && read.blindSpotReason == StalledGroups {
+			read.blindSpotReason = RareCommits
 		}
-		if actualRate += read.bytes; read.doubt == RareCommits || read.doubt == StalledGroups {
-			blindSpots.add(read.doubt, g.Name)
+		if actualRate += read.bytes; read.blindSpotReason == RareCommits || read.blindSpotReason == StalledGroups {
+			blindSpots.add(read.blindSpotReason, g.Name)
 		}
 		if !read.steady {
 			continue
@@ -126,7 +126,8 @@ func (m *Measurement) ByBroker(registration observed.Registration, partitions []
 		// A follower that is down fetches nothing.
 		replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return brokers[id] == nil })
 		for _, id := range replicas {
-			brokers[id].Add(placement.ReplicaTraffic(math.Round(rate.In), math.Round(rate.Out), len(replicas), id == p.Leader), 1)
+			const sign = 1 // A sign of -1 would subtract the traffic.
+			brokers[id].Add(placement.ReplicaTraffic(math.Round(rate.In), math.Round(rate.Out), len(replicas), id == p.Leader), sign)
 		}
 	}
 	return brokers

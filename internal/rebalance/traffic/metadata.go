@@ -11,9 +11,9 @@ import (
 
 // This file keeps the Sampler's view of the topics and partitions in step with Kafka's metadata.
 
-// topicConfigInterval is how often the configs of a topic are read. They seldom change, and Kafka logs each denied
+// configRefreshInterval is how often topic configs and broker configs are read. They seldom change, and Kafka logs each denied
 // request.
-const topicConfigInterval = 15 * time.Minute
+const configRefreshInterval = 15 * time.Minute
 
 // topic is what the Sampler knows of a topic. storage has the topic configs that affect the size of its logs: compaction
 // and compression.
@@ -58,16 +58,17 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// Kafka 3 does not list stopped brokers, so add the brokers that appear only in the partitions' assignments.
 	s.registration = registration.WithStopped(described)
-	s.byLeader = map[int32][]*partition{}
+	s.ledByRunningBroker = map[int32][]*partition{}
 	for _, b := range registration.Brokers {
 		if !b.Fenced {
-			s.byLeader[b.ID] = nil
+			s.ledByRunningBroker[b.ID] = nil
 		}
 	}
 	s.setPartitions(described)
 	s.refreshTopicConfigs(ctx)
-	s.refreshRacksAndSelector(ctx)
+	s.refreshRacksAndReplicaSelector(ctx)
 	return nil
 }
 
@@ -98,7 +99,7 @@ func (s *Sampler) setPartitions(described []observed.Partition) {
 		p.leader, p.replicas, p.inSync = current.Leader, current.Replicas, current.InSync
 		partitions[p.name] = p
 		if current.Leader >= 0 {
-			s.byLeader[current.Leader] = append(s.byLeader[current.Leader], p)
+			s.ledByRunningBroker[current.Leader] = append(s.ledByRunningBroker[current.Leader], p)
 		}
 		for _, broker := range current.Replicas {
 			replicaCounts[broker]++
@@ -106,12 +107,13 @@ func (s *Sampler) setPartitions(described []observed.Partition) {
 	}
 	maps.DeleteFunc(s.deletedTopics, func(_ string, at timestamp) bool { return now.since(at) > s.window })
 	for name, p := range s.partitions {
-		if topics[name.Topic] != p.topic && slices.Max(p.records[:]) > 0 {
+		if topics[name.Topic] != p.topic && slices.Max(p.recordCounts[:]) > 0 {
 			s.deletedTopics[name.Topic] = now
 		}
 	}
 	s.topics = topics
 	s.partitions = partitions
+	// Samples are taken in pairs, with a pause between two pairs. The pause grows with the size of the cluster.
 	s.pause = pauseBetweenPairs(s.window, len(described), slices.Max(slices.AppendSeq([]int{0}, maps.Values(replicaCounts))))
 }
 
@@ -119,7 +121,7 @@ func (s *Sampler) refreshTopicConfigs(ctx context.Context) {
 	now := s.clock.Now()
 	var dueTopics []string
 	for name, t := range s.topics {
-		if now.Sub(t.configsReadAt) >= topicConfigInterval {
+		if now.Sub(t.configsReadAt) >= configRefreshInterval {
 			dueTopics = append(dueTopics, name)
 		}
 	}

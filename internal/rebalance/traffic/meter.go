@@ -10,8 +10,8 @@ import (
 //
 // An interval between two samples is append-only if neither retention nor compaction removed data in it. The growth of the
 // log's size is then what producers wrote. For any other interval, the bytes are estimated as the number of new offsets
-// times the record size in recent append-only intervals. Totals are kept by period, which is a fixed part of the
-// measurement's sliding window.
+// times the record size in recent append-only intervals. Traffic is averaged over a sliding window of time. The window is
+// divided into periods, normally eight, and totals are kept for each period.
 
 // logState is the state of a partition's log on one broker at one time. The start offset and the size both refer to the
 // local log, without tiered storage.
@@ -26,7 +26,8 @@ type logGrowth struct{ bytes, offsets, seconds float32 }
 
 func (a logGrowth) bytesPerOffset() float32 { return a.bytes / a.offsets }
 
-// meter estimates the bytes in of one partition from successive states of its log. It uses a fixed amount of memory.
+// meter estimates how many bytes producers write to one partition, from successive states of its log. It uses a fixed amount
+// of memory.
 type meter struct {
 	last logState
 	// appendOnlyIntervals has the latest intervals in which the log only grew, newest first. They show the size of the records.
@@ -34,8 +35,8 @@ type meter struct {
 	// written has the growth in each period, newest first. Records whose size is known are counted in bytes. The other
 	// records are counted in offsets, until their size can be estimated.
 	written [periodsPerWindow + 1]logGrowth
-	// records has all new offsets in each period, newest first.
-	records [periodsPerWindow + 1]float32
+	// recordCounts has the number of new offsets in each period, newest first.
+	recordCounts [periodsPerWindow + 1]float32
 	// hasShrunk reports that the log has become smaller since its start offset last changed, which suggests compaction.
 	hasShrunk bool
 	// deletionPending reports that the start offset advanced in the last interval, but the size has not dropped yet.
@@ -64,7 +65,7 @@ func (m *meter) add(current logState, compacted bool) {
 // addGrowth adds an interval to the current period, and converts offsets to bytes as soon as the record size is known.
 func (m *meter) addGrowth(growth logGrowth, appendOnly, compacted bool) {
 	m.written[0].seconds += growth.seconds
-	m.records[0] += growth.offsets
+	m.recordCounts[0] += growth.offsets
 	if appendOnly && !compacted {
 		m.written[0].bytes += growth.bytes
 	} else {

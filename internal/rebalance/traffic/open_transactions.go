@@ -20,13 +20,15 @@ type StableOffsetReader interface {
 // The last stable offset is requested only for partitions whose consumers have stopped committing. If a leader does not
 // answer, its consumers are reported as stalled without a cause.
 func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetReader) {
+	// A consumption is the state of one consumer group on one partition.
 	stalledConsumers, byLeader := map[*consumption]observed.TopicPartition{}, map[int32][]observed.TopicPartition{}
 	for _, g := range s.groups {
 		for p, c := range g.partitions {
 			c.atStableOffset = false
-			_, running := s.byLeader[p.leader]
-			if g.HasMembers && c.member != nil && c.offsetsSeenAt.since(c.waitingSince) > missedCommitAfter && running &&
-				s.logErrors[p.leader] == nil {
+			_, running := s.ledByRunningBroker[p.leader]
+			// The consumer has lag, and has not committed for longer than the default auto.commit.interval.ms.
+			commitIsOverdue := c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) > missedCommitAfter
+			if g.HasMembers && c.member != nil && commitIsOverdue && running && s.sampleErrByBroker[p.leader] == nil {
 				stalledConsumers[c], byLeader[p.leader] = p.name, append(byLeader[p.leader], p.name)
 			}
 		}
@@ -39,7 +41,8 @@ func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetRe
 		maps.Copy(stableOffsets, answer)
 	}
 	for c, name := range stalledConsumers {
-		// A consumer is blocked if a transaction is open, and the consumer has committed up to the last stable offset. A
+		// A consumer is blocked if a transaction is open, and the consumer has committed up to the last stable offset. The
+		// commit may be a few offsets short, because transaction markers have offsets but are not delivered to consumers. A
 		// commit beyond that offset comes from a consumer with isolation.level=read_uncommitted, which transactions do not
 		// block.
 		offset, answered := stableOffsets[name]

@@ -8,12 +8,21 @@ import (
 // Kafka does not report how much a consumer group reads, so this file infers it from committed offsets. A group that keeps
 // up reads what producers write. For any other group, the rate comes from how fast its commits advance. A blind spot is a
 // note for the user that some traffic is missing or may be wrong.
+//
+// The longer a group with consumer lag goes without a commit, the less likely it is to be reading. The thresholds are:
+//
+//   - missedCommitAfter (6s): a consumer with the default commit interval should have committed.
+//   - recentCommitAge (12s): up to this age of its last commit, a consumer is assumed to be reading.
+//   - stalledAfter (90s): a group member counts as stalled, unless it is known to commit rarely.
+//   - longestCommitInterval (15m): any consumer counts as stopped.
+//
+// The arrays describedAt and committedAt are sorted newest first: index 0 is the latest time, and index 1 the time before.
 
 // windowSpan is the window of a measurement, expressed in the Sampler's timestamps.
 type windowSpan struct {
 	from, to timestamp
-	// periods is how many of the latest periods the window covers. The Sampler keeps its totals by period, a part of the
-	// window.
+	// periods is how many periods the window covers. The Sampler divides time into periods of about an eighth of the window,
+	// and keeps its totals for each period.
 	periods int
 }
 
@@ -27,8 +36,8 @@ type readEstimate struct {
 	throughput
 	// steady reports that the group is a regular reader, which in the long run reads what is written.
 	steady bool
-	// doubt is the reason of a blind spot, such as RareCommits, if the throughput may be wrong.
-	doubt string
+	// blindSpotReason says why the throughput may be wrong, such as RareCommits. It is empty if the throughput is reliable.
+	blindSpotReason string
 }
 
 // estimateRead estimates how much a group reads of a partition. c has the group's assignments and commits for the
@@ -51,8 +60,8 @@ func (g *group) estimateRead(c *consumption, p *partition, w windowSpan, written
 	if c.progress != nil {
 		read = c.estimateFromCommits(assigned, p, w, written)
 	}
-	if read.doubt == "" && max(c.offsetsFirstSeenAt, c.joinedAt) > w.from && read.bytes > 0 {
-		read.doubt = NewGroups
+	if read.blindSpotReason == "" && max(c.offsetsFirstSeenAt, c.joinedAt) > w.from && read.bytes > 0 {
+		read.blindSpotReason = NewGroups
 	}
 	return read
 }
@@ -61,25 +70,26 @@ func (g *group) estimateRead(c *consumption, p *partition, w windowSpan, written
 // commit, the less likely it is that the group is reading. The commit's age is estimated from the consumer lag: at 100
 // records per second, a lag of 6,000 means about a minute. assigned says whether a member has the partition.
 func (c *consumption) estimateWithoutNewCommit(assigned bool, written throughput) readEstimate {
-	waited := c.offsetsSeenAt.since(c.waitingSince)
+	waited := c.offsetsSeenAt.since(c.lastCommitOrNoLagAt)
 	commitOlderThan := func(d time.Duration) bool {
+		// Transaction markers have offsets but are never delivered, so a small lag does not mean unread records.
 		return waited > d || float64(c.lag()-maxTransactionMarkers) > written.records*d.Seconds()
 	}
 	switch {
 	case !assigned && (c.assignedAt != 0 || written.records == 0 || commitOlderThan(longestCommitInterval)):
 		return readEstimate{}
 	case !assigned:
-		return readEstimate{doubt: RareCommits}
+		return readEstimate{blindSpotReason: RareCommits}
 	case !commitOlderThan(recentCommitAge):
 		return readEstimate{written, true, ""}
 	case !commitOlderThan(stalledAfter):
 		return readEstimate{written, true, RareCommits}
 	case waited <= missedCommitAfter:
-		return readEstimate{steady: true, doubt: RareCommits}
+		return readEstimate{steady: true, blindSpotReason: RareCommits}
 	}
 	// The member seems stalled. But a sink connector that commits only when it closes a file looks the same, so the group
 	// counts as a regular reader until its commit is older than longestCommitInterval.
-	return readEstimate{steady: !commitOlderThan(longestCommitInterval), doubt: StalledGroups}
+	return readEstimate{steady: !commitOlderThan(longestCommitInterval), blindSpotReason: StalledGroups}
 }
 
 // estimateFromCommits handles a group whose committed offset has been seen to change. Normally the group keeps up, and
@@ -88,20 +98,20 @@ func (c *consumption) estimateFromCommits(assigned bool, p *partition, w windowS
 	commits := c.progress
 	interval, _ := c.commitIntervals()
 	memberHasLeft := !assigned && c.assignedAt != 0 && commits.committedAt[1] <= c.assignedAt
-	switch overdue := c.offsetsSeenAt.since(c.waitingSince) > c.commitTimeout(); {
+	switch overdue := c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) > c.commitTimeout(); {
 	case !assigned && c.assignedAt == 0 && interval == 0:
 		return c.estimateFromOneCommit(overdue, w, written)
 	case overdue || memberHasLeft:
 		read := p.estimateFromRecordRate(sum(commits.offsets[:w.periods])/w.seconds(), written)
-		mayCommitRarely := assigned && interval == 0 && c.offsetsSeenAt.since(c.waitingSince) <= longestCommitInterval
+		mayCommitRarely := assigned && interval == 0 && c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) <= longestCommitInterval
 		read.steady = mayCommitRarely || commits.committedAt[1] > w.from
 		if assigned {
-			read.doubt = StalledGroups
-		} else if commits.burstAt > w.from {
-			read.doubt = BurstyGroups
+			read.blindSpotReason = StalledGroups
+		} else if commits.paceChangedAt > w.from {
+			read.blindSpotReason = BurstyGroups
 		}
 		return read
-	case commits.unsteadyAt <= w.from && !commits.behind && !c.hasResumed(w):
+	case commits.lastBehindAt <= w.from && !commits.behind && !c.hasResumed(w):
 		return readEstimate{written, true, ""}
 	}
 	read := p.estimateFromRecordRate(c.commitRate(w), written)
@@ -109,9 +119,9 @@ func (c *consumption) estimateFromCommits(assigned bool, p *partition, w windowS
 	// doubtful if commits are rare or the pace is uneven.
 	switch read.steady = true; {
 	case interval == 0 || interval.Seconds() > w.seconds()/4:
-		read.doubt = RareCommits
-	case commits.burstAt > w.from:
-		read.doubt = BurstyGroups
+		read.blindSpotReason = RareCommits
+	case commits.paceChangedAt > w.from:
+		read.blindSpotReason = BurstyGroups
 	}
 	return read
 }
@@ -131,7 +141,7 @@ func (c *consumption) estimateFromOneCommit(overdue bool, w windowSpan, written 
 	case overdue, w.to.since(c.progress.committedAt[0]) > longestCommitInterval:
 		return readEstimate{}
 	case c.progress.lastAdvance == 0 || float64(c.firstLag) > written.records*recentCommitAge.Seconds():
-		return readEstimate{doubt: RareCommits}
+		return readEstimate{blindSpotReason: RareCommits}
 	}
 	return readEstimate{written, true, RareCommits}
 }
@@ -169,7 +179,7 @@ func (p *partition) estimateFromRecordRate(records float64, written throughput) 
 	}
 	read := readEstimate{throughput: throughput{records * size, records}}
 	if size == 0 || p.isCompacted() || newRecordSize > 0 && math.Abs(newRecordSize/size-1) > sizeTolerance {
-		read.doubt = VaryingRecordSize
+		read.blindSpotReason = VaryingRecordSize
 	}
 	return read
 }

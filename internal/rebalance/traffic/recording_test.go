@@ -196,7 +196,7 @@ func sampleRecording(t *testing.T, r *replay, samples []recorded, cycle int) *tr
 }
 
 // The topics whose groups lag or replay are included here.
-func TestRecordedConsumerTrafficIsAccurateOrMarkedAsUncertain(t *testing.T) {
+func TestConsumerRatesMatchARealBrokerUnlessMarkedUncertain(t *testing.T) {
 	// TestEstimatesMatchTrafficRecordedFromRealBrokers explains the first. For the others, the broker counted about 20% more bytes than the committed
 	// records have, which no commit can show.
 	limits := map[string]float64{"resize-retention": 25, "lagging": 20, "lagging-resize": 25}

@@ -14,12 +14,13 @@ import (
 
 // brokerSample is the part of a sample that comes from one broker.
 type brokerSample struct {
-	// logs has one entry for each partition that the broker leads, in the order of Sampler.byLeader. The time of an entry
-	// is zero if the broker did not report that log.
+	// logs has one entry for each partition that the broker leads, in the order of Sampler.ledByRunningBroker. The time of
+	// an entry is zero if the broker did not report that log.
 	logs []logState
 	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
 	unlistedTopics []string
-	// followerSizes has the log sizes of the broker's followers that are new or catching up (see Sampler.followerMeters).
+	// followerSizes has the log sizes of the broker's followers that are new or catching up. The growth of these logs
+	// shows how much the followers fetch.
 	followerSizes map[*partition]int64
 	err           error
 }
@@ -27,7 +28,7 @@ type brokerSample struct {
 // readLogs reads the offsets and sizes of the partitions that a broker leads. It must not modify the Sampler, because
 // it runs concurrently for all brokers.
 func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
-	ledPartitions := s.byLeader[broker]
+	ledPartitions := s.ledByRunningBroker[broker]
 	names := make([]observed.TopicPartition, len(ledPartitions))
 	for i, p := range ledPartitions {
 		names[i] = p.name
@@ -37,7 +38,7 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 		return brokerSample{err: err}
 	}
 	at := s.clock.Now()
-	dirs, err := s.kafka.Replicas(ctx, broker)
+	dirs, err := s.kafka.Replicas(ctx, broker) // The replicas are grouped by log directory.
 	if err != nil {
 		return brokerSample{err: err}
 	}
@@ -45,7 +46,8 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 	var changedLogs []observed.TopicPartition
 	for i, p := range ledPartitions {
 		end, answered := ends[p.name]
-		log, dir := observed.FindReplica(dirs, p.name, false)
+		const futureReplica = false // Ignore the unfinished copy of a move between log directories.
+		log, dir := observed.FindReplica(dirs, p.name, futureReplica)
 		if !answered || dir < 0 {
 			continue
 		}
@@ -69,6 +71,7 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 
 func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 	for _, dir := range dirs {
+		// Held lists the replicas in the directory, sorted by topic.
 		for i, r := range dir.Held {
 			if (i == 0 || dir.Held[i-1].Topic != r.Topic) && s.topics[r.Topic] == nil {
 				topics = append(topics, r.Topic)
@@ -80,7 +83,7 @@ func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 
 // sampleLogs calls readLogs for all running brokers concurrently. It fails if no broker answers.
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
-	brokers := slices.Sorted(maps.Keys(s.byLeader))
+	brokers := slices.Sorted(maps.Keys(s.ledByRunningBroker))
 	samples := observed.AskEach(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
 	var firstErr error
 	for _, broker := range brokers {

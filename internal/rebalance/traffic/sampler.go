@@ -13,8 +13,9 @@ import (
 )
 
 // A sample is one reading of the offsets and sizes of all partitions. Samples are taken in pairs: two in quick succession,
-// and then a pause. Traffic is averaged over a window, which is divided into periods and slides by one period at a time. A
-// blind spot is a note in the result that some traffic is missing or may be wrong.
+// and then a pause. The short gap within a pair shows the size of the records, because retention rarely deletes data in it.
+// Traffic is averaged over a window, which is divided into periods and slides by one period at a time. A blind spot is a
+// note in the result that some traffic is missing or may be wrong.
 
 // Sampler measures the traffic of one cluster over a sliding window. It has no timer, so call Sample at the time that
 // Next returns. It is not safe for concurrent use.
@@ -36,12 +37,12 @@ type Sampler struct {
 
 	topics     map[string]*topic
 	partitions map[observed.TopicPartition]*partition
-	// byLeader has all running brokers, with the partitions that they lead.
-	byLeader     map[int32][]*partition
-	groups       map[string]*group
-	hiddenTopics []string
-	// logErrors and groupErrors have the brokers whose last request for logs or for groups failed.
-	logErrors, groupErrors map[int32]error
+	// ledByRunningBroker has all running brokers, with the partitions that they lead.
+	ledByRunningBroker map[int32][]*partition
+	groups             map[string]*group
+	hiddenTopics       []string
+	// sampleErrByBroker and groupErrors have the brokers whose last request for logs or for groups failed.
+	sampleErrByBroker, groupErrors map[int32]error
 	// ignoredGroup is the name of one consumer group that was ignored because the limit maxGroups was reached. It is empty
 	// if no group was ignored.
 	ignoredGroup string
@@ -85,25 +86,25 @@ func (s *Sampler) Sample(ctx context.Context) error {
 	began := s.clock.Now()
 	if err := s.sample(ctx, began); err != nil {
 		s.lastSampleIncomplete = true
-		s.nextSampleAt = s.clock.Now().Add(min(s.pause+pairInterval(s.window), maxRefreshInterval))
+		s.nextSampleAt = s.clock.Now().Add(min(s.pause+gapWithinPair(s.window), maxRefreshInterval))
 		return fmt.Errorf("measure traffic: %w", err)
 	}
 	wait := s.pause
 	s.pairStarted = !s.pairStarted
 	if s.pairStarted {
-		wait = pairInterval(s.window)
+		wait = gapWithinPair(s.window)
 	}
 	// To limit the load on a slow cluster, wait at least as long as the sample took. If a broker failed, the sample was
 	// probably slow because of that broker's timeout and not because of load, so the extra wait is capped.
 	took := s.clock.Since(began)
 	idleTime := took
-	if len(s.logErrors) > 0 {
-		idleTime = min(took, pairInterval(s.window))
+	if len(s.sampleErrByBroker) > 0 {
+		idleTime = min(took, gapWithinPair(s.window))
 	}
 	s.nextSampleAt = began.Add(max(wait, took+idleTime))
 	// Take a sample exactly at the end of the first window, so that the first result is not late.
 	firstWindowEnd := s.firstSampleAt.Add(s.window)
-	if s.lastSampleAt.Before(firstWindowEnd) && firstWindowEnd.Sub(s.nextSampleAt) < pairInterval(s.window)/2 {
+	if s.lastSampleAt.Before(firstWindowEnd) && firstWindowEnd.Sub(s.nextSampleAt) < gapWithinPair(s.window)/2 {
 		s.nextSampleAt = firstWindowEnd
 	}
 	return nil
@@ -115,7 +116,7 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 	firstWindowEnd := s.firstSampleAt.Add(s.window)
 	completesWindow := s.lastSampleAt.Before(firstWindowEnd) && !now.Before(firstWindowEnd)
 	refreshDue := s.lastSampleIncomplete || completesWindow ||
-		now.Sub(s.metadataReadAt) >= min(s.window/periodsPerWindow, maxRefreshInterval)-pairInterval(s.window)/2
+		now.Sub(s.metadataReadAt) >= min(s.window/periodsPerWindow, maxRefreshInterval)-gapWithinPair(s.window)/2
 	if refreshDue {
 		if err := s.refreshPartitions(ctx); err != nil {
 			return err
@@ -137,7 +138,7 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 		s.refreshGroups(ctx)
 		s.metadataReadAt = at
 	} else {
-		s.describeGroupsThatMayBeBehind(ctx)
+		s.describeGroupsThatMayLag(ctx)
 	}
 	return nil
 }
@@ -168,7 +169,7 @@ func (s *Sampler) startPeriod() {
 	pushFront(s.periodStarts[:], s.lastSampleAt)
 	for _, p := range s.partitions {
 		pushFront(p.written[:], logGrowth{})
-		pushFront(p.records[:], 0)
+		pushFront(p.recordCounts[:], 0)
 	}
 	for _, c := range s.followerMeters {
 		pushFront(c.fetched[:], 0)
@@ -185,18 +186,18 @@ func (s *Sampler) startPeriod() {
 
 func (s *Sampler) addLogs(samples map[int32]brokerSample) {
 	s.lastSampleIncomplete = false
-	s.logErrors = map[int32]error{}
+	s.sampleErrByBroker = map[int32]error{}
 	for broker, sample := range samples {
 		if sample.err != nil {
 			s.lastSampleIncomplete = true
-			s.logErrors[broker] = sample.err
+			s.sampleErrByBroker[broker] = sample.err
 		}
 		for i, state := range sample.logs {
 			if state.at.IsZero() {
 				s.lastSampleIncomplete = true
 				continue
 			}
-			p := s.byLeader[broker][i]
+			p := s.ledByRunningBroker[broker][i]
 			p.add(state, p.isCompacted())
 		}
 	}
@@ -226,8 +227,9 @@ func (s *Sampler) currentWindow() (Window, windowSpan) {
 	return w, windowSpan{s.timestamp(w.From), s.timestamp(w.To), periodCount}
 }
 
-// writtenIn returns what producers wrote to the partition, and the reason of a blind spot if that is unknown or may be wrong.
-func (p *partition) writtenIn(w windowSpan, blindSpots blindSpotNames) (written throughput, doubt string) {
+// writtenIn returns what producers wrote to the partition, and the reason of a blind spot if that is unknown or may be
+// wrong. It also adds the topic or partition to blindSpots, which collects the affected names for each reason.
+func (p *partition) writtenIn(w windowSpan, blindSpots affectedNamesByReason) (written throughput, reason string) {
 	bytes, seconds, sizeUnknown := p.totalWritten(w.periods, p.isCompacted())
 	switch {
 	case p.firstSampledAt == w.to:
@@ -237,11 +239,13 @@ func (p *partition) writtenIn(w windowSpan, blindSpots blindSpotNames) (written 
 		blindSpots.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", p.name.Topic, p.name.Partition))
 		return throughput{}, UnmeasuredPartitions
 	case sizeUnknown:
-		doubt = UnknownRecordSize
+		reason = UnknownRecordSize
 	}
-	blindSpots.addPartition(p, bytes > 0, sizeUnknown)
-	return throughput{bytes / seconds, sum(p.records[:w.periods]) / seconds}, doubt
+	blindSpots.addIfBytesInUncertain(p, bytes > 0, sizeUnknown)
+	return throughput{bytes / seconds, sum(p.recordCounts[:w.periods]) / seconds}, reason
 }
 
-// isMeasured reports whether writtenIn found a rate at all, given the doubt that it returned.
-func isMeasured(doubt string) bool { return doubt != NewPartitions && doubt != UnmeasuredPartitions }
+// hasRateDespite reports whether writtenIn found a rate at all, given the blind spot reason that it returned.
+func hasRateDespite(reason string) bool {
+	return reason != NewPartitions && reason != UnmeasuredPartitions
+}

@@ -111,7 +111,7 @@ func retaining(c *simulated.Cluster) {
 	c.Configure("orders", simulated.TopicConfig{RecordBytes: 100, RetentionBytes: 5 * mb})
 }
 
-func TestRatesAreAccurateOrMarkedUncertainWhenTheClusterIsDisrupted(t *testing.T) {
+func TestOutagesAndReassignmentsDoNotSilentlyDistortRates(t *testing.T) {
 	moving := func(replicas ...int32) func(*simulated.Cluster) {
 		return func(c *simulated.Cluster) {
 			_, err := c.Reassign(t.Context(), map[string]map[int32][]int32{"orders": {0: replicas}})
@@ -172,7 +172,7 @@ func TestRatesAreAccurateOrMarkedUncertainWhenTheClusterIsDisrupted(t *testing.T
 	}
 }
 
-func TestMeasureLastsForTheRequestedWindow(t *testing.T) {
+func TestMeasuringTakesExactlyTheRequestedTime(t *testing.T) {
 	for _, window := range []time.Duration{traffic.MinWindow, 10 * time.Second, 37 * time.Second, time.Hour, traffic.MaxWindow} {
 		w := newWorld(events{0: retaining})
 		m := w.measure(t, w.kafka, window)
@@ -213,7 +213,7 @@ func TestSlowBrokerResponsesDoNotDistortMeasuredRates(t *testing.T) {
 	expect(t, w.measure(t, &slow{w.kafka, 4 * time.Second, -time.Minute}, traffic.MinWindow), 1, 1)
 }
 
-func TestWriteBurstsBetweenSamplesAreStillCounted(t *testing.T) {
+func TestSamplerSeesWritesThatHappenBetweenSamples(t *testing.T) {
 	// With so many replicas a pair of samples begins every 30 s, as each burst does.
 	for phase := 1; phase < 27; phase += 5 {
 		e := events{0: retaining}

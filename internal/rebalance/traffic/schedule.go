@@ -4,11 +4,11 @@ import "time"
 
 const (
 	// The Sampler reads the offsets and sizes of all logs in pairs of samples: two in quick succession, and then a pause.
-	// The time between the two samples of a pair is the measurement's window divided by samplesPerWindow, but at least
-	// minPairInterval and at most maxPairInterval. For example, it is 5s for a window of 2m.
-	samplesPerWindow = 24
-	minPairInterval  = time.Second
-	maxPairInterval  = 5 * time.Second
+	// The time between the two samples of a pair is the measurement's window divided by windowToGapRatio, but at least
+	// minGapWithinPair and at most maxGapWithinPair. For example, it is 5s for a window of 2m.
+	windowToGapRatio = 24
+	minGapWithinPair = time.Second
+	maxGapWithinPair = 5 * time.Second
 	// smallClusterPartitions and smallBrokerReplicas are the sizes up to which a cluster is sampled at the full rate. Above
 	// them, the pauses grow in proportion, so that the load on Kafka stays the same.
 	smallClusterPartitions = 10_000
@@ -18,9 +18,9 @@ const (
 	maxRefreshInterval = time.Minute
 )
 
-// pairInterval returns the time between the two samples of a pair.
-func pairInterval(window time.Duration) time.Duration {
-	return min(max(window/samplesPerWindow, minPairInterval), maxPairInterval)
+// gapWithinPair returns the time between the two samples of a pair.
+func gapWithinPair(window time.Duration) time.Duration {
+	return min(max(window/windowToGapRatio, minGapWithinPair), maxGapWithinPair)
 }
 
 // pauseBetweenPairs returns the time between two pairs of samples. No writes are missed during the pause, because the end
@@ -28,9 +28,9 @@ func pairInterval(window time.Duration) time.Duration {
 // and offsets. In a long interval, retention or compaction is more likely to remove data and distort that growth.
 func pauseBetweenPairs(window time.Duration, partitions, maxReplicasPerBroker int) time.Duration {
 	scale := max(1, float64(partitions)/smallClusterPartitions, float64(maxReplicasPerBroker)/smallBrokerReplicas)
-	cycle := time.Duration(scale * float64(2*pairInterval(window)))
-	cycle = max(cycle, min(2*window/samplesPerWindow, maxRefreshInterval))
-	return min(cycle, window/2) - pairInterval(window)
+	cycle := time.Duration(scale * float64(2*gapWithinPair(window)))
+	cycle = max(cycle, min(2*window/windowToGapRatio, maxRefreshInterval))
+	return min(cycle, window/2) - gapWithinPair(window)
 }
 
 // periodsPerWindow is the maximum number of parts into which a window is divided. The window slides by one period at a time.
