@@ -47,7 +47,7 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 	before := loadsOf(s, measured, nil)
 	overloads := i.confirmedOverloads(before, loadsOf(s, i.daily.smooth(measured), nil))
 	if len(overloads) == 0 {
-		return Remedy{Status: Status{Watching, "a broker is busier than the others, but only between their bursts or at this time of day"}}, nil
+		return Remedy{Status: Status{Watching, "no action is needed: a broker is the busiest only during a daily peak, or only while the other brokers are briefly quiet"}}, nil
 	}
 	describe := func(o overload) string {
 		return fmt.Sprintf("broker %d had %.2f times the mean of %s from %s to %s",
@@ -70,7 +70,7 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 	status := statusWithoutRemedy(s, leaderPlan, overloads[0].broker)
 	if o, helps := firstRelievedOverload(overloads, before, loadsOf(s, measured, fullPlan.Steps)); helps && status.State != PartitionTooHot {
 		if loadsOf(s, cmp.Or(longTerm, measured), nil).ratioToMean(o) <= overloadRatio-minGain {
-			return Remedy{Status: Status{Uneven, "only copying replicas would even out the traffic; that is proposed when the mean of the last hours is uneven, too"}}, nil
+			return Remedy{Status: Status{Uneven, "only copying replicas would even out the traffic; Sluice proposes that once the broker's average traffic over the last hours is too high as well"}}, nil
 		}
 		// Changing leaders does not end the overload, but copying replicas does.
 		return Remedy{Status: Status{NeedsCopying, "other leaders would not even out the traffic, but copying replicas would"},
@@ -142,7 +142,7 @@ func statusWithoutRemedy(s *proposal.Snapshot, p *proposal.Proposal, broker int3
 				words.Printable(h.Topic), h.Partition)}
 		}
 	}
-	return Status{NoRemedy, "neither other leaders nor copying would even out the traffic: check for cordons, full disks, unequal racks, and busy topics with few partitions"}
+	return Status{NoRemedy, "neither changing leaders nor copying replicas can balance the traffic: check for cordons, full disks, unequal racks, and busy topics with few partitions"}
 }
 
 // Reorder plans an operation that only changes preferred leaders. Such a plan runs without the user's approval, so Reorder

@@ -35,7 +35,7 @@ func (p *planner) leftOutReason(part *partition) string {
 		case from.leaving:
 			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.describeMoveBlockers(part, i))
 		case p.op.Mode == Full && !part.excludedFromBalancing && p.violatesRackAwareness(part, i):
-			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s",
+			return fmt.Sprintf("its replica on broker %d shares rack %q with another replica and cannot move: %s",
 				from.ID, from.Rack, p.describeMoveBlockers(part, i))
 		}
 	}
@@ -84,7 +84,7 @@ func (p *planner) describeDiskLimit(reasons map[string]int) string {
 // refusalReason explains why a broker in a suitable rack cannot take a replica of a partition.
 func (p *planner) refusalReason(part *partition, b *broker) string {
 	if b.Demoted && !p.hasOtherEligibleLeader(part) {
-		return cmp.Or(b.unavailableReason(), "demoted, and would have to lead it")
+		return cmp.Or(b.unavailableReason(), "demoted (no other replica could lead the partition)")
 	}
 	return cmp.Or(b.unavailableReason(), reasonTooFull)
 }
@@ -166,7 +166,7 @@ func (p *planner) fullDiskRemedy() string {
 // would hold in a balanced cluster. It returns "" if there is no cause that the user could fix.
 func (p *planner) describeFillBlocker(b *broker) string {
 	if b.rack == p.noRack && b.replicas == 0 && p.replicas > 0 {
-		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
+		return "it gets no replicas, as it has no rack, and moving replicas to it would reduce rack awareness; set its broker.rack"
 	}
 	missingReplicas := p.replicaDeficit(b)
 	missingBytes := p.byteDeficit(b)
@@ -238,7 +238,7 @@ func (p *planner) findLogDirProblems() []Unmet {
 				for _, d := range p.brokers[i].dirs {
 					paths = append(paths, d.Path)
 				}
-				out = append(out, Unmet{Broker: id, Why: fmt.Sprintf("it has no log directory %s, but %s", path, strings.Join(paths, ", "))})
+				out = append(out, Unmet{Broker: id, Why: fmt.Sprintf("it has no log directory %s; its log directories are %s", path, strings.Join(paths, ", "))})
 			}
 		}
 	}

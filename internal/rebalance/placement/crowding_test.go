@@ -99,7 +99,7 @@ func TestPlanExplainsWhyAnAddedBrokerGetsTooFewReplicas(t *testing.T) {
 		},
 		"it lacks the rack that the others have": {
 			func(b []placement.Broker) { b[0].Rack, b[1].Rack = "a", "b" }, everywhere,
-			[]placement.Unmet{{Broker: 3, Why: "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"}},
+			[]placement.Unmet{{Broker: 3, Why: "it gets no replicas, as it has no rack, and moving replicas to it would reduce rack awareness; set its broker.rack"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -148,7 +148,7 @@ func TestDemotedBrokerGetsAReplicaOnlyIfAnotherBrokerCanLeadThePartition(t *test
 		op:         placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{1}, Scope: placement.Scope{Brokers: []int32{2}}},
 	}
 	made, _ := w.planned(t)
-	if diff := cmp.Diff([]placement.Assignment{assigned(0, 0, 2)}, made.Assignments); diff != "" || len(made.LeftOut) != 1 || !strings.Contains(made.LeftOut[0].Why, "would have to lead") {
+	if diff := cmp.Diff([]placement.Assignment{assigned(0, 0, 2)}, made.Assignments); diff != "" || len(made.LeftOut) != 1 || !strings.Contains(made.LeftOut[0].Why, "no other replica could lead") {
 		t.Errorf("left out %v; (-want +got):\n%s", made.LeftOut, diff)
 	}
 }

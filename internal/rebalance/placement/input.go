@@ -277,7 +277,7 @@ func appendBrokers(replicas []int32, in *Partition, indexByID map[int32]int32) (
 	case in.Bytes < 0:
 		return nil, fmt.Errorf("partition %s-%d has a negative size", in.Topic, in.ID)
 	case !isValidRate(in.BytesIn) || !isValidRate(in.BytesOut):
-		return nil, fmt.Errorf("partition %s-%d has traffic that is negative or no number of bytes", in.Topic, in.ID)
+		return nil, fmt.Errorf("partition %s-%d has a traffic rate that is negative, too large or not a number", in.Topic, in.ID)
 	case len(in.LogDirs) != 0 && len(in.LogDirs) != n:
 		return nil, fmt.Errorf("partition %s-%d has %d replicas in %d log directories", in.Topic, in.ID, n, len(in.LogDirs))
 	}

@@ -197,7 +197,7 @@ func (op *Operation) checkMode() error {
 	switch op.Mode {
 	case Full, Relieve, MoveTopics, Leaders:
 		if len(op.Brokers) > 0 {
-			return fmt.Errorf("mode %s is for all brokers; name none", op.Mode)
+			return fmt.Errorf("mode %s applies to all brokers; remove the list of brokers", op.Mode)
 		}
 	case AddBrokers, RemoveBrokers, DemoteBrokers, PromoteBrokers:
 		if len(op.Brokers) == 0 {

@@ -174,7 +174,7 @@ func TestInvalidOperationOrInconsistentClusterIsRefused(t *testing.T) {
 	}{
 		"unknown mode":          {op: placement.Operation{Mode: "all"}, want: `mode "all" is unknown`},
 		"no brokers to remove":  {op: placement.Operation{Mode: placement.RemoveBrokers}, want: "name at least one"},
-		"brokers of a balance":  {op: placement.Operation{Mode: placement.Full, Brokers: []int32{1}}, want: "name none"},
+		"brokers of a balance":  {op: placement.Operation{Mode: placement.Full, Brokers: []int32{1}}, want: "remove the list of brokers"},
 		"limit in percent":      {op: placement.Operation{Mode: placement.Relieve, DiskLimit: 85}, want: "from 0 to 1"},
 		"broker given twice":    {brokers: make([]placement.Broker, 2), op: full, want: "broker 0 is given twice"},
 		"partition given twice": {brokers: brokers(1), partitions: []placement.Partition{partition(0, 1, 0), partition(0, 1, 0)}, op: full, want: "t-0 is given twice"},

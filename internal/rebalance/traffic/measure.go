@@ -108,7 +108,7 @@ func SampleWindow(ctx context.Context, kafka Kafka, opts Options) (*Sampler, err
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("measure traffic: %w", ctx.Err())
 		case now.Sub(end) > sampleGracePeriod:
-			return nil, cmp.Or(err, errors.New("measure traffic: no sample was taken for longer than the window: try again"))
+			return nil, cmp.Or(err, errors.New("measure traffic: sampling was interrupted for longer than the window: try again"))
 		case opts.Progress != nil:
 			opts.Progress(max(0, end.Sub(now)), err)
 		}
