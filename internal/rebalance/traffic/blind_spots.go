@@ -67,12 +67,12 @@ const maxNamesInMessage, maxNameLength, maxCauseLength = 3, 70, 300
 // the affected names.
 var blindSpotMessages = []struct{ reason, noun, text string }{
 	{UnmeasuredPartitions, "partition", "The traffic of %s is not known: no leader answered for most of the window."},
-	{UnmeasuredGroups, "group", "Bytes out may lack %s: the coordinator did not answer."},
+	{UnmeasuredGroups, "group", "The reads of %s may be missing: the coordinator did not answer."},
 	{HiddenTopics, "topic", "The traffic of %s is not measured: grant DESCRIBE on all topics."},
-	{HiddenGroups, "group", "Bytes out lack %s: grant DESCRIBE on all groups and their topics."},
+	{HiddenGroups, "group", "The reads of %s are not measured: grant DESCRIBE on all groups and their topics."},
 	{NewPartitions, "topic", "Partitions of %s are too new to be measured."},
 	{LaggingGroups, "group", "Consumers lag in %s: bytes out are what they need to keep up, not what they read now, which sluice top shows."},
-	{TooManyGroups, "group", "Bytes out may lack %s: there are too many groups to follow them all. Delete the groups that nobody uses."},
+	{TooManyGroups, "group", "The reads of %s may be missing: there are too many groups to follow them all. Delete the groups that nobody uses."},
 	{StalledGroups, "group", "Members of %s are behind and commit nothing. They count as paused, but may be fetching the same records again and again."},
 	{RareCommits, "group", "There are too few commits of %s to tell how much is read. Measure for longer."},
 	{GroupsWithoutCommits, "group", "Members of %s have no committed offsets, and are assumed to read what is written."},
@@ -80,22 +80,22 @@ var blindSpotMessages = []struct{ reason, noun, text string }{
 	{NewGroups, "group", "Consumers in %s began during the window. What they read before their first commit is unknown."},
 	{BurstyGroups, "group", "Consumers in %s read at an uneven pace or have skipped records, so their mean is rough. Measure for longer."},
 	{VaryingRecordSize, "group", "Bytes out of %s are rough: older records differ in size from new ones, or are compacted."},
-	{FollowerFetching, "group", "Consumers in %s may fetch from followers. Their bytes out count for the leaders, but would not move with them."},
+	{FollowerFetching, "group", "Consumers in %s may fetch from followers. Their reads are counted for the leaders, but a leader change would not move them."},
 	{UnknownFetchSource, "group", "Consumers in %s may fetch from other replicas than assumed: their rack, or the brokers' choice of a replica, is unknown."},
-	{ReplicaCopies, "topic", "Replicas of %s were catching up. That traffic passes, so it is left out; sluice top shows it."},
+	{ReplicaCopies, "topic", "Replicas of %s were catching up. That traffic is temporary, so it is left out; sluice top shows it."},
 	{PartialCopies, "topic", "Replicas of %s may have fetched more: their broker has just returned, or has deleted records meanwhile."},
 	{ChangedLeaders, "topic", "Leaders of %s changed during the window. Their traffic counts for the present leaders."},
 	{NewTopics, "topic", "Partitions of %s were created during the window, and their traffic is the mean since then."},
 	{DeletedTopics, "topic", "The traffic of the deleted %s is missing."},
-	{UnknownRecordSize, "topic", "The traffic of %s may be higher: records were removed between all samples. Measure for longer."},
+	{UnknownRecordSize, "topic", "The traffic of %s may be higher: retention or compaction kept removing records, which hid their size. Measure for longer."},
 	{CompressedByBrokers, "topic", "compression.type is set for %s: bytes in are those stored, and producers may send more or fewer."},
 	{UnknownTopicOptions, "topic", "The configs of %s could not be read, so compaction or compression may hide traffic: grant DESCRIBE_CONFIGS on topics."},
 }
 
-// blindSpotNames maps the reason of a blind spot to the affected topics, partitions or groups.
-type blindSpotNames map[string]map[string]bool
+// affectedNamesByReason maps the reason of a blind spot to the affected topics, partitions or groups.
+type affectedNamesByReason map[string]map[string]bool
 
-func (n blindSpotNames) add(reason, name string) {
+func (n affectedNamesByReason) add(reason, name string) {
 	if reason == "" {
 		return
 	}
@@ -105,9 +105,9 @@ func (n blindSpotNames) add(reason, name string) {
 	n[reason][name] = true
 }
 
-// addPartition records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the size of
-// its records could not be determined.
-func (n blindSpotNames) addPartition(p *partition, hasWrites, sizeUnknown bool) {
+// addIfBytesInUncertain records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the
+// size of its records could not be determined.
+func (n affectedNamesByReason) addIfBytesInUncertain(p *partition, hasWrites, sizeUnknown bool) {
 	storage, known := p.topic.storage.Get()
 	switch {
 	case sizeUnknown:
@@ -121,27 +121,28 @@ func (n blindSpotNames) addPartition(p *partition, hasWrites, sizeUnknown bool) 
 }
 
 // addGroup records a consumer group that could not be described, or that the Sampler does not follow completely.
-func (n blindSpotNames) addGroup(g *group, now timestamp) {
+func (n affectedNamesByReason) addGroup(g *group, now timestamp) {
 	switch {
 	case errors.Is(g.err, observed.ErrAuthorization):
 		n.add(HiddenGroups, g.Name)
 	case g.err != nil:
 		n.add(UnmeasuredGroups, g.Name)
-	case g.mayReadUnnoticed(now):
+	// The Sampler limits how many groups and partitions it tracks.
+	case g.mayReadUntrackedPartitions(now):
 		n.add(TooManyGroups, g.Name)
 	}
 }
 
 // describeBlindSpots returns at most one blind spot for each reason, the most serious first. It first adds the Sampler's
 // own problems to affected, such as failed requests. messageOverrides replaces texts of blindSpotMessages, by reason.
-func (s *Sampler) describeBlindSpots(affected blindSpotNames, messageOverrides map[string]string) (spots []BlindSpot) {
+func (s *Sampler) describeBlindSpots(affected affectedNamesByReason, messageOverrides map[string]string) (spots []BlindSpot) {
 	for _, g := range s.groups {
 		affected.addGroup(g, s.timestamp(s.lastSampleAt))
 	}
 	if s.ignoredGroup != "" {
 		affected.add(TooManyGroups, s.ignoredGroup)
 	}
-	brokerErrors := maps.Clone(s.logErrors)
+	brokerErrors := maps.Clone(s.sampleErrByBroker)
 	listGroupsDenied := false
 	for broker, err := range s.groupErrors {
 		if errors.Is(err, observed.ErrAuthorization) {
