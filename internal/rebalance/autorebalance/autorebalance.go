@@ -1,6 +1,6 @@
-// Package autorebalance decides how replicas are moved when a cluster is scaled. Scaling.Next says which brokers to
-// empty or fill, and when, regardless of whether Sluice or Strimzi runs the cluster. For a cluster that Sluice runs,
-// Decide turns that step into a KafkaRebalance to create, refresh or delete, and into the status of the Kafka.
+// Package autorebalance decides how replicas are moved when a cluster is scaled. Scaling.Next returns the next Step: which
+// brokers to empty or fill, and what to wait for first. It works whether Sluice or Strimzi runs the cluster. If Sluice runs
+// the cluster, Decide turns the Step into a KafkaRebalance to create, refresh or delete, and into the status of the Kafka.
 //
 // The state is derived from the existing KafkaRebalances, not from the status. A KafkaRebalance that was deleted, or
 // that was created just before the operator stopped, therefore needs no special handling.
@@ -21,14 +21,14 @@ func Decide(in Input) Decision {
 		in: in, Decision: Decision{Memory: in.Memory},
 		statusState: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in),
 	}
-	d.nextStep, d.Memory.waitStarts = d.scaling.Next(in.Observed, in.Memory.waitStarts)
+	d.nextStep, d.Memory.waitStartTimes = d.scaling.Next(in.Observed, in.Memory.waitStartTimes)
 	removeRebalance := d.rebalanceFor(apiv1.ModeRemoveBrokers)
 	addRebalance := d.rebalanceFor(apiv1.ModeAddBrokers)
 	imbalanceRebalance := d.rebalanceFor(apiv1.ModeImbalance)
 	switch {
 	case !in.ScaleDown.Observed: // do nothing while the partitions cannot be read from Kafka
 	case in.NoRebalancer:
-		d.handleMissingController(removeRebalance, addRebalance, imbalanceRebalance)
+		d.handleMissingReconciler(removeRebalance, addRebalance, imbalanceRebalance)
 	default:
 		d.continueOrStart(removeRebalance, addRebalance, imbalanceRebalance)
 		if d.Warning.Reason == "" {
@@ -105,7 +105,7 @@ type Input struct {
 	Blocked []int32
 	// Observed is the state of Kafka on which ScaleDown is based.
 	Observed observed.Cluster
-	// NoRebalancer reports that no controller executes KafkaRebalances.
+	// NoRebalancer reports that the operator runs without the Kubernetes controller that executes KafkaRebalances.
 	NoRebalancer bool
 	// Memory comes from the previous decision. It is the zero value after the operator starts.
 	Memory Attempts
@@ -183,10 +183,12 @@ type Attempts struct {
 	failures        int
 	failedOperation Operation
 	failureMessage  string
-	// retryAt is when the next attempt is due. retriedAt is when that attempt started, or zero if it has not.
-	retryAt, retriedAt time.Time
-	// waitStarts is the state that Scaling.Next keeps between calls.
-	waitStarts Waiting
+	// backoffEndsAt is when the next attempt is due. retriedAt is when that attempt started, or zero if it has not.
+	backoffEndsAt time.Time
+	// attemptStartedAt is when a KafkaRebalance was last created or refreshed. A failure resets it to zero.
+	attemptStartedAt time.Time
+	// waitStartTimes is the state that Scaling.Next keeps between calls.
+	waitStartTimes Waiting
 	// removalDelayedSince is when the removal of brokers began to wait for a rebalance to stop.
 	removalDelayedSince time.Time
 }

@@ -334,7 +334,7 @@ func TestScalingDoesNotWaitForeverWithoutARebalanceController(t *testing.T) {
 	}
 }
 
-func TestImbalanceModeStartsARebalanceForUnevenDisks(t *testing.T) {
+func TestUnevenDisksStartARebalanceIfAutomaticBalancingIsEnabled(t *testing.T) {
 	t.Parallel()
 	const balance = "c-auto-rebalancing-imbalance"
 	on := configured(apiv1.AutoRebalance{Mode: "imbalance"}, apiv1.AutoRebalance{Mode: "remove-brokers"}, apiv1.AutoRebalance{Mode: "add-brokers"})

@@ -47,12 +47,13 @@ func (d *decider) setCreateOrRefreshAction(action Verb, r *apiv1.KafkaRebalance,
 	r.Spec.Mode = specMode(op.Mode)
 	r.Spec.Brokers = toInt64s(op.Brokers)
 	if op.Mode == apiv1.ModeRemoveBrokers {
+		// Record the brokers that may receive replicas. If another broker becomes available, the removal is planned again.
 		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.Among)
 	}
 	d.Action = Action{Verb: action, Rebalance: r, Event: Started,
 		Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, whatHappened, modeVerb(op.Mode), describeBrokers(op.Brokers))}
 	d.statusState = statusStateForMode(op.Mode)
-	d.Memory.retriedAt = d.in.Observed.At
+	d.Memory.attemptStartedAt = d.in.Observed.At
 	d.reportProgress(r)
 }
 
@@ -141,6 +142,7 @@ func (d *decider) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []
 		return false
 	}
 	r.Spec = *template.Spec.DeepCopy()
+	// These annotations are settings too: the acceptable skew of disk usage, and whether to balance traffic.
 	for _, annotation := range []string{apiv1.AnnotationBalance, apiv1.AnnotationTraffic} {
 		if value, set := template.Annotations[annotation]; set {
 			r.Annotations[annotation] = value
@@ -228,7 +230,7 @@ func (d *decider) handleFailedRebalance(r *apiv1.KafkaRebalance, running Operati
 // starts a backoff unless one is running, and reports whether the backoff is over. The first time, there is no warning,
 // because Kafka's metadata may only be lagging.
 func (d *decider) scheduleRetry(r *apiv1.KafkaRebalance) bool {
-	if !d.hasNextStepFailedBefore() || !d.Memory.retriedAt.IsZero() {
+	if !d.hasNextStepFailedBefore() || !d.Memory.attemptStartedAt.IsZero() {
 		message := ""
 		if d.hasNextStepFailedBefore() {
 			message = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while",
@@ -248,7 +250,7 @@ func (d *decider) hasNextStepFailedBefore() bool {
 
 // checkBackoffOver reports whether the next attempt may start. If not, it sets RequeueAfter to the rest of the backoff.
 func (d *decider) checkBackoffOver() bool {
-	wait := d.Memory.retryAt.Sub(d.in.Observed.At)
+	wait := d.Memory.backoffEndsAt.Sub(d.in.Observed.At)
 	if wait <= 0 || !d.hasNextStepFailedBefore() {
 		return true
 	}
@@ -266,8 +268,8 @@ func (d *decider) recordFailure(message string) {
 	attempts.failures++
 	attempts.failedOperation = d.nextStep.Operation
 	attempts.failureMessage = message
-	attempts.retryAt = d.in.Observed.At.Add(Pause(attempts.failures))
-	attempts.retriedAt = time.Time{}
+	attempts.backoffEndsAt = d.in.Observed.At.Add(Pause(attempts.failures))
+	attempts.attemptStartedAt = time.Time{}
 }
 
 // warnAboutFailure reports why the last attempt failed. The next attempt may fail within seconds for the same reason, so
@@ -276,9 +278,9 @@ func (d *decider) warnAboutFailure() {
 	attempts := &d.Memory
 	switch {
 	case !d.hasNextStepFailedBefore() || attempts.failureMessage == "":
-	case attempts.retriedAt.IsZero():
-		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again at " + attempts.retryAt.UTC().Format(time.RFC3339)}
-	case d.in.Observed.At.Sub(attempts.retriedAt) < failureWarningPeriod:
+	case attempts.attemptStartedAt.IsZero():
+		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again at " + attempts.backoffEndsAt.UTC().Format(time.RFC3339)}
+	case d.in.Observed.At.Sub(attempts.attemptStartedAt) < failureWarningPeriod:
 		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again"}
 	}
 }

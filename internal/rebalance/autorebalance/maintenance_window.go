@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/maintenance"
 )
 
-// In the auto-rebalance mode imbalance, Sluice evens out the disk usage of the brokers. Such a rebalance may start only during
-// one of the Kafka's spec.maintenanceTimeWindows.
+// If the auto-rebalance mode "imbalance" is enabled, Sluice evens out the disk usage of the brokers. Such a rebalance may start
+// only during one of the Kafka's spec.maintenanceTimeWindows.
 
 const (
 	// reasonAwaitsWindow is the reason of the Kafka's Rebalancing condition until the next window opens.

@@ -80,6 +80,7 @@ const newBrokerPollInterval = 5 * time.Second
 // brokers until the work is done. If the status lists a broker for removal, but the broker is staying, then the user has
 // canceled the scale-down. That broker is filled like a new broker.
 func scalingOf(in Input) Scaling {
+	// Scaling needs sorted lists, and the Union of a single list is a sorted copy.
 	s := Scaling{Staying: brokerids.Union(in.Staying), Blocked: brokerids.Union(in.Blocked), Drained: true}
 	status := in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
@@ -89,13 +90,13 @@ func scalingOf(in Input) Scaling {
 	if !Enabled(in.Kafka, apiv1.ModeAddBrokers) {
 		return s
 	}
-	gained := brokerids.Union(brokerIDs(status.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(status.BrokersOf(apiv1.ModeRemoveBrokers)))
+	brokersToFill := brokerids.Union(brokerIDs(status.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(status.BrokersOf(apiv1.ModeRemoveBrokers)))
 	// The initial brokers of a new cluster need no filling. A cluster counts as new until status.kafkaVersion is set, which
 	// happens once all its nodes have run.
 	if in.Kafka.Status.KafkaVersion != "" {
-		gained = brokerids.Union(gained, in.Gained)
+		brokersToFill = brokerids.Union(brokersToFill, in.Gained)
 	}
-	s.Gained = brokerids.Both(gained, s.Staying)
+	s.Gained = brokerids.Both(brokersToFill, s.Staying)
 	return s
 }
 
@@ -103,18 +104,19 @@ func scalingOf(in Input) Scaling {
 func (d *decider) continueScaling(r *apiv1.KafkaRebalance, mode string) {
 	d.statusState = statusStateForMode(mode)
 	running := d.operationOf(r, mode)
-	outdated := d.scaling.Outdates(running, d.nextStep)
+	// The running operation is outdated if the brokers have changed since it was planned.
+	runningIsOutdated := d.scaling.Outdates(running, d.nextStep)
 	why := d.whyUnusable(r, mode)
 	switch {
 	case why != "":
 		d.deleteRebalance(r, Stopped, why)
 	case len(d.in.ScaleDown.Cordon)+len(brokerids.Both(running.Brokers, d.scaling.Staying)) == 0:
 		d.deleteRebalance(r, "", "") // its brokers are gone
-	case outdated && !d.hasBrokersLeft(mode):
+	case runningIsOutdated && !d.hasBrokersLeft(mode):
 		d.deleteRebalance(r, Stopped, "it is not needed any more")
 	case isStoppedByUser(r):
 		d.handleStoppedByUser(r)
-	case outdated:
+	case runningIsOutdated:
 		d.refreshOrDelete(r)
 	case stateOf(r) == apiv1.RebalanceNotReady:
 		d.handleFailedRebalance(r, running)
@@ -336,10 +338,10 @@ func mayMoveReplicasTo(r *apiv1.KafkaRebalance, leaving []int32) bool {
 	return len(leaving) > 0
 }
 
-// handleMissingController is called when the operator runs without the rebalance controller. A new KafkaRebalance would wait
-// forever, so it warns instead of creating one. It deletes the KafkaRebalances that have not started, and leaves one that is
-// in progress to the controller that started it.
-func (d *decider) handleMissingController(rebalances ...*apiv1.KafkaRebalance) {
+// handleMissingReconciler is called when the operator runs without its Kubernetes controller for KafkaRebalances. A new
+// KafkaRebalance would wait forever, so it warns instead of creating one. It deletes the KafkaRebalances that have not
+// started, and leaves one that is in progress to the controller that started it.
+func (d *decider) handleMissingReconciler(rebalances ...*apiv1.KafkaRebalance) {
 	d.statusState = apiv1.AutoRebalanceIdle
 	for _, r := range rebalances {
 		if r != nil && slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance) && !slices.Contains(r.Finalizers, apiv1.FinalizerRebalance) {

@@ -22,9 +22,9 @@ const (
 	// replacementPoolTimeout is how long to wait before emptying the last brokers of a rack. A node pool that replaces them is
 	// a separate resource, which the user may apply a little later.
 	replacementPoolTimeout = time.Minute
-	// brokerRemovalTimeout is how long to wait for emptied brokers to be removed before new brokers are filled. A plan made
-	// earlier would still count on the emptied brokers. Strimzi removes them in its next reconciliation, after two minutes by
-	// default.
+	// brokerRemovalTimeout is how long to wait for emptied brokers to be removed before new brokers are filled. While the
+	// emptied brokers are still in the cluster, a plan would treat them as part of it. Strimzi removes them in its next
+	// reconciliation, after two minutes by default.
 	brokerRemovalTimeout = 5 * time.Minute
 	// unassignedID stands for new brokers that have no ID yet.
 	unassignedID = -1
@@ -147,18 +147,18 @@ func (s Scaling) Next(cluster observed.Cluster, previous Waiting) (Step, Waiting
 		step.Overdue = true
 		return step, previous
 	}
-	waiting := Waiting{leaving: s.Leaving, drained: s.Drained, changedAt: cluster.At}
+	startTimes := Waiting{leaving: s.Leaving, drained: s.Drained, changedAt: cluster.At}
 	if slices.Equal(previous.leaving, s.Leaving) && previous.drained == s.Drained && !previous.changedAt.IsZero() {
-		waiting.changedAt = previous.changedAt
+		startTimes.changedAt = previous.changedAt
 	}
 	unready := s.unreadyNewBrokers(cluster, previous)
-	waiting.unreadySince = unready.unreadySince
+	startTimes.unreadySince = unready.unreadySince
 	step.Among = brokerids.Without(s.desiredBrokers(), unready.overdue)
 	if step.Mode == apiv1.ModeRemoveBrokers {
 		return s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.Among),
-			cluster.At.Sub(waiting.changedAt)), waiting
+			cluster.At.Sub(startTimes.changedAt)), startTimes
 	}
-	return s.additionStep(step, unready, cluster.At.Sub(waiting.changedAt)), waiting
+	return s.additionStep(step, unready, cluster.At.Sub(startTimes.changedAt)), startTimes
 }
 
 // removalStep returns a remove-brokers step with Waits set if it cannot start yet. lostRacks are the racks that would be left
@@ -168,6 +168,8 @@ func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []stri
 	case len(unready.overdue) < len(unready.unreadySince): // some unready broker is not overdue yet
 		step.Waits = "waiting for new brokers, so that replicas are copied only once: " + unready.String()
 	case len(lostRacks) > 0 && len(unready.overdue) > 0:
+		// Only the overdue new brokers could replace the leaving brokers in these racks, so keep waiting for them. The user
+		// can end the wait by scaling down the node pool of the new brokers.
 		step.Among = s.desiredBrokers()
 		step.Overdue = true
 		step.Waits = fmt.Sprintf("waiting for new brokers, because no other is left in %s: %s. %s; to do without them, scale their pool down",
@@ -196,9 +198,11 @@ func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Dur
 	return step
 }
 
+// describeRemedy tells the user what to do about overdue brokers. Blocked brokers have no pods to check. Their problem is
+// described in another Warning condition of the Kafka.
 func (s Scaling) describeRemedy(unready unreadyBrokers) string {
 	if len(brokerids.Without(unready.overdue, s.Blocked)) == 0 {
-		return "See the other warnings" // blocked brokers have no pods
+		return "See the other warnings"
 	}
 	return "Check their pods and cordons"
 }
@@ -288,16 +292,16 @@ func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous Waiting) u
 func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool) string {
 	registration, _ := cluster.Registration.Get()
 	b, registered := registration.Broker(id)
-	gained := slices.Contains(s.Gained, id)
+	awaitsReplicas := slices.Contains(s.Gained, id)
 	cordoned, hasUsableLogDir := cluster.Cordoned(id)
 	switch {
 	case id == unassignedID:
 		return "some have no node ID yet"
 	case !registered:
 		return fmt.Sprintf("broker %d is not registered", id)
-	case b.Fenced && (gained || wasUnready):
+	case b.Fenced && (awaitsReplicas || wasUnready):
 		return fmt.Sprintf("broker %d is fenced", id)
-	case !gained:
+	case !awaitsReplicas:
 		return ""
 	case !hasUsableLogDir:
 		return fmt.Sprintf("broker %d reports no usable log directory", id)

@@ -30,7 +30,7 @@ func shown(brokers string) observed.Cluster {
 	return seen
 }
 
-func TestLeavingBrokersAreEmptiedAfterNewBrokersStartAndBeforeThoseAreFilled(t *testing.T) {
+func TestScalingWaitsForNewBrokersBeforeItEmptiesOldBrokers(t *testing.T) {
 	t.Parallel()
 	type ids = []int32
 	replace := autorebalance.Scaling{Staying: ids{0, 1, 3, 4}, Gained: ids{3, 4}, Leaving: ids{2}}

@@ -10,12 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
-// ScalingOf works out which brokers stay, which leave and which are new. It reads the node pools of a cluster that Strimzi
-// runs.
-//
-// filledBrokers are the brokers that already have their share of the replicas. All other staying brokers are new, and are
-// returned in Scaling.Gained. If filledBrokers is nil, no broker counts as new. Scaling.Drained is not set, because only Kafka
-// knows whether the leaving brokers are empty.
+// filledBrokers are the brokers that already have their share of the replicas. All other staying brokers are returned in
+// Scaling.Gained. If filledBrokers is nil, that list is empty. Scaling.Drained is not set, because only Kafka knows whether
+// the leaving brokers are empty.
 func ScalingOf(pools []*apiv1.KafkaNodePool, filledBrokers []int32) Scaling {
 	var s Scaling
 	var brokerPools []nodepool.Pool

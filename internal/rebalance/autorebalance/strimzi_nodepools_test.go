@@ -18,7 +18,7 @@ func strimzisPool(name string, replicas int64, ids ...int64) *apiv1.KafkaNodePoo
 	}
 }
 
-func TestBrokersAreFlaggedUntilStrimziHasReconciledTheirChangedNodePool(t *testing.T) {
+func TestScalingListsTheBrokersOfNodePoolsThatStrimziHasNotReconciled(t *testing.T) {
 	t.Parallel()
 	changed, other := strimzisPool("a", 2, 0, 1), strimzisPool("b", 1, 2)
 	changed.Generation, changed.Status.ObservedGeneration = 3, 2

@@ -81,11 +81,16 @@ func (v *Values) parseAnnotation(name, text string) (err error) {
 // maxRequestLength limits the length of a rebalance request, because status messages quote it.
 const maxRequestLength = 100
 
-// parseRequest parses a rebalance request, such as "full" or "relieve:70%". Any text after an @ is ignored. Users change that
-// text to request the same rebalance again.
-func parseRequest(text string) (emptyOperation placement.Operation, err error) {
+// parseRequest parses a rebalance request, which is one of these:
+//   - "full" balances all brokers.
+//   - "leaders" balances only the leaders, and copies no data.
+//   - "relieve" moves just enough replicas to bring the fullest disks below the disk usage limit.
+//   - "relieve:70%" does the same with a limit of 70%.
+//
+// Any text after an @ is ignored. Users change that text to request the same rebalance again.
+func parseRequest(text string) (placement.Operation, error) {
 	if len(text) > maxRequestLength {
-		return emptyOperation, fmt.Errorf("%d bytes are too many: write %d at most", len(text), maxRequestLength)
+		return placement.Operation{}, fmt.Errorf("%d bytes are too many: write %d at most", len(text), maxRequestLength)
 	}
 	request, _, _ := strings.Cut(text, "@")
 	switch mode, limit, hasLimit := strings.Cut(request, ":"); {
@@ -98,9 +103,9 @@ func parseRequest(text string) (emptyOperation placement.Operation, err error) {
 	case mode == "relieve" && hasLimit:
 		diskLimit, err := placement.ParseShare(limit)
 		if err != nil {
-			return emptyOperation, err
+			return placement.Operation{}, err
 		}
 		return placement.Operation{Mode: placement.Relieve, DiskLimit: diskLimit}, nil
 	}
-	return emptyOperation, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
+	return placement.Operation{}, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
 }

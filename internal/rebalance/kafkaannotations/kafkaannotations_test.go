@@ -53,7 +53,7 @@ func TestEachAnnotationIsParsedOrReportedAsAProblem(t *testing.T) {
 	}
 }
 
-func TestOverlongRebalanceRequestIsRefusedAndTruncated(t *testing.T) {
+func TestRebalanceAnnotationIsRefusedIfItsValueIsTooLong(t *testing.T) {
 	got, problems := Parse(map[string]string{apiv1.AnnotationRebalanceRequest: "full@" + strings.Repeat("x", 1000)})
 	if len(problems) != 1 || got.Operation.Mode != "" || len(got.Request) > 2*maxRequestLength {
 		t.Errorf("%+v, problems %q", got, problems)

@@ -49,7 +49,8 @@ func Holder(r *apiv1.KafkaRebalance) moves.Holder {
 // Rebalancing. The cluster's lock alone does not keep the two apart, because it is kept in memory. After a restart of the
 // operator, the other KafkaRebalance may not have taken the lock again yet.
 func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
-	ownKind := Holder(r).InMode(PlannedMode(r)).Mover
+	// Whether two rebalances may run at the same time depends on their kinds: one that only changes leaders is a kind of its own.
+	ownHolder := Holder(r).InMode(PlannedMode(r))
 	for _, other := range all {
 		if other.Name == r.Name || other.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: other}).Verb == Leave {
 			continue
@@ -58,7 +59,7 @@ func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
 		if !hasSpecChanged(other) { // after an edit, the spec no longer shows the mode of the running plan
 			otherHolder = otherHolder.InMode(PlannedMode(other))
 		}
-		if ownKind.PriorityOver(otherHolder.Mover) != moves.RunsBeside {
+		if mayRunTogether := ownHolder.Mover.PriorityOver(otherHolder.Mover) == moves.RunsBeside; !mayRunTogether {
 			return otherHolder.Busy()
 		}
 	}

@@ -35,6 +35,7 @@ func WaitReason(err error) string {
 	switch class, _ := errors.AsType[cruisecontrol.Error](err); class {
 	case "":
 		return ""
+	// Cruise Control cannot answer yet: it lacks load samples, does not know a broker, or has lost a request that is sent again.
 	case cruisecontrol.ErrNotReady, cruisecontrol.ErrUnknownBroker, cruisecontrol.ErrForgotten:
 		return ReasonCruiseControlNotReady
 	case cruisecontrol.ErrBusy, cruisecontrol.ErrTooManyRequests, cruisecontrol.ErrPending:
@@ -52,7 +53,9 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 		Throttle: settings.Throttle, MovesPerBroker: settings.MovesPerBroker,
 		MovesWithinBroker: settings.MovesWithinBroker, LeaderMoves: settings.LeaderMoves,
 	}
-	if _, err := LeadersOnly(r, true); err != nil {
+	// Cruise Control cannot restrict a rebalance to leaders, so LeadersOnly is called only to refuse that annotation.
+	const usesCruiseControl = true
+	if _, err := LeadersOnly(r, usesCruiseControl); err != nil {
 		return request, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
 	}
 	switch specMode(r) {
@@ -123,6 +126,7 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	replicaMoves := summary.ReplicaMovements + summary.IntraBrokerMovements
 	empty := replicaMoves+summary.LeaderMovements == 0
 	if !empty {
+		// This is only a dry run. After the approval, Cruise Control makes a new plan, which may differ, and executes that one.
 		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",
 			words.Count(replicaMoves, "replica"), words.Size((summary.DataToMoveMB+summary.IntraBrokerDataToMoveMB)<<20),
 			words.Count(summary.LeaderMovements, "leader"))

@@ -130,8 +130,8 @@ var ErrVerifying = errors.New("waiting for Kafka to show the result")
 // VerifyingMessage returns the status message for when the moves have ended, but Kafka does not show the goal as met yet.
 func VerifyingMessage(v goal.Verdict) string { return fmt.Sprintf("%v (%s)", ErrVerifying, v.Why) }
 
-// movedWhenReady is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
-const movedWhenReady = "100%"
+// hundredPercent is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
+const hundredPercent = "100%"
 
 // Outcome returns the report and the ConfigMap's data for a KafkaRebalance whose proposal has run to its end or has failed.
 // For a rebalance that was stopped, see Decision.Halted.
@@ -143,8 +143,8 @@ func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]s
 	return report, data
 }
 
-// ReportOf translates the result of executing a proposal into a state of a KafkaRebalance. The message of a failure ends with
-// retryHint, which tells the user how to try again.
+// ReportOf translates the result of executing a proposal into a state and a message. It needs no KafkaRebalance resource. The
+// message of a failure ends with retryHint, which tells the user how to try again.
 func ReportOf(result moves.Result, retryHint string) (report Report, data map[string]string) {
 	p := result.Progress
 	verdict := result.Verdict
@@ -200,7 +200,7 @@ func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]
 	if state != apiv1.RebalanceReady {
 		return report, map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: formatExecutorState(p)}
 	}
-	report.Progress.Moved = movedWhenReady
+	report.Progress.Moved = hundredPercent
 	return report, map[string]string{KeyPercent: "100", KeyMinutes: "0"}
 }
 
@@ -209,11 +209,11 @@ func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]
 func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := Ended(result.Progress, d.Next)
 	if result.State == moves.Abandoned { // Kafka or Cruise Control did not answer, so the progress is not known
-		report.Progress = Waiting(r, "")
+		report.Progress = Waiting(r, "") // keeps only the last known percentage
 		data = nil
 	}
 	switch d.Next {
-	case "":
+	case "": // no next state: the KafkaRebalance is being deleted, or Sluice no longer runs its cluster
 		report.Message = cmp.Or(result.Progress.Note, "No reassignment is in flight any more, and the throttles are restored")
 	case apiv1.RebalancePendingProposal:
 		report.Message = "a new proposal is being made, because " + d.Why

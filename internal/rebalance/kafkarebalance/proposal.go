@@ -134,7 +134,7 @@ func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, is
 		}
 	case isReplanning:
 		report.State = apiv1.RebalanceReady
-		report.Progress = &apiv1.RebalanceProgress{Moved: movedWhenReady}
+		report.Progress = &apiv1.RebalanceProgress{Moved: hundredPercent}
 		report.Message = "the goal is met without another proposal"
 	}
 	report.Warn(reasonResultIncomplete, v.Warnings...)

@@ -19,7 +19,7 @@ import (
 type Session struct {
 	// Kafka is the name of the Kafka whose replicas the proposal moves.
 	Kafka string
-	// Request is the hash of the spec for which the proposal was made, as the function Digest computes it.
+	// Request is the hash of the spec for which the proposal was made. See Digest.
 	Request string
 	// Plan locates the stored proposal. Its Count is zero if no proposal is stored.
 	Plan Plan
@@ -28,8 +28,8 @@ type Session struct {
 	CruiseControl cruisecontrol.Location
 }
 
-// String encodes the session for status.sessionId as "<kafka>/<digest>/<first>+<count>/<hash>", followed by the URL and the
-// Secret of Cruise Control, if any. ParseSession decodes it.
+// String encodes the session for status.sessionId as "<kafka>/<spec hash>/<first>+<count>/<proposal hash>", followed by the
+// URL and the Secret of Cruise Control, if any. ParseSession decodes it.
 func (s Session) String() string {
 	return strings.TrimSpace(fmt.Sprintf("%s/%s/%s %s %s", s.Kafka, s.Request, s.Plan, s.CruiseControl.URL, s.CruiseControl.Secret))
 }

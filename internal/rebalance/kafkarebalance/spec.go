@@ -22,13 +22,15 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	if err != nil {
 		return op, err
 	}
-	leadersOnly, err := LeadersOnly(r, false)
+	const usesCruiseControl = false
+	leadersOnly, err := LeadersOnly(r, usesCruiseControl)
 	if err != nil {
 		return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
 	}
 	if leadersOnly {
 		op.Mode = placement.Leaders
 	}
+	// sluice.dev/balance says how uneven the disk usage may stay: its standard deviation as a percentage of the mean, such as "4%".
 	if text, isSet := r.Annotations[apiv1.AnnotationBalance]; isSet {
 		if op.Deviation, err = placement.ParseShare(text); err != nil {
 			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
@@ -47,6 +49,7 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 			return op, errors.New("spec.rebalanceDisk: Sluice does not even out the disks within brokers; " +
 				"remove it, or empty a disk with spec.mode: remove-disks")
 		}
+		// With sluice.dev/relieve, such as "85%", the rebalance only brings the fullest disks below that usage.
 		if text, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet {
 			op.Mode = placement.Relieve
 			if op.DiskLimit, err = placement.ParseShare(text); err != nil {

@@ -15,7 +15,8 @@ import (
 // Decide is the state machine of a KafkaRebalance: it returns what the controller has to do next.
 //
 // A KafkaRebalance has Sluice's finalizer for as long as it may have reassignments in flight. In this file, "action" means the
-// value that a user gives the annotation strimzi.io/rebalance: approve, refresh or stop.
+// value that a user gives the annotation strimzi.io/rebalance: approve, refresh or stop. A session is the decoded
+// status.sessionId, in which Sluice records where the proposal is stored, and the hash of the spec that it was made for.
 func Decide(in Input) Decision {
 	r := in.Rebalance
 	switch {
@@ -73,7 +74,7 @@ const (
 type Input struct {
 	Rebalance *apiv1.KafkaRebalance
 	Cluster   Cluster
-	// Missing is the message for the user if Cluster has the value Missing.
+	// Missing tells the user why Sluice cannot use the Kafka, for example because it does not exist.
 	Missing string
 	// ClusterPaused reports that the reconciliation of the Kafka is paused.
 	ClusterPaused bool
@@ -91,7 +92,7 @@ const (
 	Ours Cluster = iota
 	// Foreign: another operator runs the cluster, and also handles the KafkaRebalance.
 	Foreign
-	// Missing: the Kafka does not exist or is being deleted, and no other operator is there to
+	// Missing: the Kafka does not exist, is being deleted or does not have Sluice enabled, and no other operator is there to
 	// report that.
 	Missing
 	// TakenBack: Sluice has started the rebalance, but the user has since disabled Sluice for the cluster. No other operator
@@ -117,8 +118,8 @@ func decideForUnmanagedCluster(in Input) Decision {
 	case in.Cluster == TakenBack && r.State() == apiv1.RebalanceRebalancing:
 		return Decision{Verb: Halt, Why: "Sluice no longer runs its cluster"}
 	case in.Cluster == Missing && hasFinalizer(r) && r.State() == apiv1.RebalanceRebalancing && decideWhileMoving(r).Verb == Move:
-		// Keep the state and the finalizer: if the Kafka is recreated from its disks, the copies are still in flight and
-		// throttled.
+		// Keep the state and the finalizer. If the Kafka is recreated from its old disks, it still has this rebalance's
+		// reassignments and replication throttles.
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
 	case hasFinalizer(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
@@ -142,7 +143,7 @@ func decideWhileMoving(r *apiv1.KafkaRebalance) Decision {
 		return Decision{Verb: Halt, Next: apiv1.RebalancePaused, Why: "it is paused"}
 	case action == apiv1.RebalanceRefresh:
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, RemovesAction: true, Why: "a new proposal was requested"}
-	case ParseSession(r.Status.SessionID).Plan.Count == 0:
+	case !hasStoredProposal(r): // Sluice stores every proposal before it starts, so another operator started this one
 		return Decision{Verb: Release, Next: apiv1.RebalancePendingProposal, Reason: ReasonProposalLost, Why: "it was run by another operator"}
 	case hasSpecChanged(r):
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Why: "its specification has changed"}
@@ -187,11 +188,16 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 	case apiv1.RebalanceNew, apiv1.RebalancePaused:
 		return true
 	case apiv1.RebalanceProposalReady:
-		return ParseSession(r.Status.SessionID).Plan.Count == 0
+		return !hasStoredProposal(r)
 	case apiv1.RebalanceNotReady:
 		return stateReason(r) == ReasonClusterMissing
 	}
 	return false
+}
+
+// hasStoredProposal reports whether status.sessionId points to ConfigMaps in which Sluice has stored a proposal.
+func hasStoredProposal(r *apiv1.KafkaRebalance) bool {
+	return ParseSession(r.Status.SessionID).Plan.Count != 0
 }
 
 // hasEnded reports whether a KafkaRebalance is in a final state, from which only a refresh or an edit may start it again. A
@@ -286,6 +292,7 @@ func Digest(r *apiv1.KafkaRebalance, cruiseControl cruisecontrol.Location) strin
 		spec.Goals = r.Spec.Goals
 		spec.SkipHardGoalCheck = r.Spec.SkipHardGoalCheck
 	}
+	// The two annotations hold the disk usage limit for the fullest disks, and the acceptable skew of disk usage.
 	parts := []any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]}
 	// These annotations count only if they are set, so that the digests that earlier releases have stored stay valid.
 	for _, name := range []string{apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly} {

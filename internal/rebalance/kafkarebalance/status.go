@@ -20,7 +20,8 @@ type Report struct {
 	// Warnings has the messages of Warning conditions, by reason. They are added to the warnings in the status. An empty
 	// message removes the warning with that reason.
 	Warnings map[string]string
-	// Session and Result are the new status.sessionId and status.optimizationResult. Nil leaves that field unchanged.
+	// Session is the new status.sessionId in decoded form: where the proposal is stored, and the hash of the spec that it was
+	// made for. Result is the new status.optimizationResult. Nil leaves that field unchanged.
 	Session *Session
 	Result  *apiextensionsv1.JSON
 	// Progress is the new status.progress. If it is nil, the status keeps the old progress, or part of it: see progressOf.
@@ -65,8 +66,8 @@ func healthConditionType(state apiv1.Condition) string {
 
 // sessionID returns the new status.sessionId, which is normally the report's Session or else the old value.
 //
-// The ID includes a digest of the spec, and Sluice makes a new proposal whenever the spec differs from that digest. So when a
-// KafkaRebalance becomes Stopped, the digest is updated to the current spec. Otherwise an edit from before the stop would
+// The ID includes a hash of the spec, and Sluice makes a new proposal whenever the spec differs from that hash. So when a
+// KafkaRebalance becomes Stopped, the hash is updated to the current spec. Otherwise an edit from before the stop would
 // start the KafkaRebalance again at once.
 func sessionID(r *apiv1.KafkaRebalance, report Report) string {
 	s := ParseSession(r.Status.SessionID)
@@ -102,7 +103,7 @@ func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress
 	switch {
 	case report.Progress == nil && (oldProgress == nil || r.State() == report.State):
 		return oldProgress
-	case report.Progress == nil && oldProgress.Moved == movedWhenReady:
+	case report.Progress == nil && oldProgress.Moved == hundredPercent:
 		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: oldProgress.RebalanceProgressConfigMap}
 	case report.Progress == nil:
 		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: oldProgress.RebalanceProgressConfigMap, Moved: oldProgress.Moved}

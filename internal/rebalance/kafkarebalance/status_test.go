@@ -31,7 +31,7 @@ func TestStatusFieldsPrunedByStrimzisCRDAreNotWrittenAgain(t *testing.T) {
 	}
 }
 
-func TestProgressMessageNamesWhatPartitionsWaitFor(t *testing.T) {
+func TestProgressMessageExplainsWhyPartitionsAreWaiting(t *testing.T) {
 	report, data := Moving(executor.Progress{
 		Partitions: 340, Finished: 120, Skipped: 2, Bytes: 1200e9, Copied: 504e9, Rate: 95e6, Left: 2*time.Hour + 10*time.Minute,
 		Waits:        []executor.Wait{{Reason: "BrokerDown", Message: "orders-3: broker 4 is down; start it", Partitions: 1}},
@@ -61,7 +61,7 @@ func TestLastTransitionTimeChangesOnlyWithTheState(t *testing.T) {
 }
 
 // The annotation is gone by then, so the warning has to last until the next state.
-func TestRejectedAnnotationIsReportedUntilTheStateChanges(t *testing.T) {
+func TestKafkaRebalanceWarnsOfAnInvalidAnnotationUntilItChangesState(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceProposalReady)
 	r.Status = Status(r, Report{State: apiv1.RebalanceProposalReady, Warnings: map[string]string{ReasonInvalidAnnotation: "aprove"}}, now)
 	for state, want := range map[apiv1.RebalanceState]bool{apiv1.RebalanceProposalReady: true, apiv1.RebalanceRebalancing: false} {
@@ -90,7 +90,7 @@ func TestProgressListsStalledCopiesFirst(t *testing.T) {
 }
 
 // The operator may die between the status and the removal of the finalizer.
-func TestRemovingTheFinalizerKeepsTheFailureReason(t *testing.T) {
+func TestFailedRebalanceKeepsItsNotReadyConditionWhenItsFinalizerIsRemoved(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	report, _ := Outcome(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
 	r.Status = Status(r, report, now)

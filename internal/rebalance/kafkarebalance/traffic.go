@@ -25,7 +25,8 @@ func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
 	if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet && specMode(r) == apiv1.ModeFull {
 		return placement.Relieve
 	}
-	if leadersOnly, _ := LeadersOnly(r, false); leadersOnly {
+	const usesCruiseControl = false
+	if leadersOnly, _ := LeadersOnly(r, usesCruiseControl); leadersOnly {
 		return placement.Leaders
 	}
 	return placement.Mode(specMode(r))
@@ -61,7 +62,7 @@ func LeadersOnly(r *apiv1.KafkaRebalance, usesCruiseControl bool) (bool, error) 
 		return false, nil
 	case text != "true":
 		return false, errors.New(`must be "true" or "false"`)
-	case specMode(r) != apiv1.ModeFull:
+	case specMode(r) != apiv1.ModeFull: // the user has to remove either the annotation or the field spec.mode
 		return false, fmt.Errorf("works only in mode full; remove the annotation, or spec.mode: %.20s", specMode(r))
 	case hasRelieveAnnotation:
 		return false, fmt.Errorf("other leaders free no disk space; remove this annotation, or %s", apiv1.AnnotationRelieve)
@@ -79,6 +80,7 @@ func trafficSummary(p *proposal.Proposal) string {
 		return ""
 	}
 	text := "; traffic was " + t.Period()
+	// A blind spot is traffic that the measurement has missed or may have wrong.
 	var reasons []string
 	for _, spot := range t.BlindSpots {
 		reasons = append(reasons, spot.Reason)
@@ -86,6 +88,7 @@ func trafficSummary(p *proposal.Proposal) string {
 	if len(reasons) > 0 {
 		text += " (blind spots: " + strings.Join(reasons, ", ") + ")"
 	}
+	// These figures are the outgoing traffic of the busiest broker, divided by the mean of all brokers.
 	if t.Before.Out > 0 && len(p.Steps) > 0 {
 		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean", t.Before.Out, t.After.Out)
 	}

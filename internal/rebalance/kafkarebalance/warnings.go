@@ -41,7 +41,9 @@ func warningsOf(r *apiv1.KafkaRebalance, report Report, newSession Session) map[
 		switch c.Reason {
 		case reasonIgnoredFields, reasonStalled, ReasonClusterPaused:
 			stillApplies = false
-		case ReasonInvalidAnnotation: // the rejected annotation was removed, so keep its warning until the state changes
+		case ReasonInvalidAnnotation:
+			// Sluice removes an invalid strimzi.io/rebalance annotation at once, so it warns only in one reconciliation.
+			// Keep the warning until the state changes, so that the user has time to see it.
 			stillApplies = r.State() == report.State
 		}
 		if stillApplies && c.Type == apiv1.ConditionWarning {

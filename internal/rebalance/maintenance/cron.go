@@ -46,8 +46,8 @@ func (e expression) firstMatch(t, until time.Time) (time.Time, bool) {
 	return t, false
 }
 
-// parseExpression parses the fields second, minute, hour, day of the month, month, day of the week, and an optional year. An
-// error is worded to follow the quoted expression in a message.
+// parseExpression parses the fields second, minute, hour, day of the month, month, day of the week, and an optional year. Its
+// errors have no subject, because the caller puts the expression in front, as in: "* *" needs six or seven fields.
 func parseExpression(text string) (e expression, err error) {
 	if len(text) > maxExpressionLength {
 		return e, fmt.Errorf("is too long; write %d bytes at most", maxExpressionLength)

@@ -52,9 +52,9 @@ func (w Windows) Open(now time.Time) bool {
 	return found && !next.After(now)
 }
 
-// Next returns when the next window opens, or the argument now if a window is open. found is false if no window opens within
-// horizonYears. A whole minute counts as open if one of its seconds matches, because reconciliations would miss a window of
-// one second.
+// Next returns when the next window opens. If a window is already open, it returns the time that was passed in. found is false
+// if no window opens within horizonYears. A whole minute counts as open if one of its seconds matches, because reconciliations
+// would miss a window of one second.
 func (w Windows) Next(now time.Time) (next time.Time, found bool) {
 	if len(w.expressions)+len(w.Problems) == 0 {
 		return now, true

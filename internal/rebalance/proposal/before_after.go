@@ -17,14 +17,15 @@ type brokerLoads map[int32]*Broker
 // assignments.
 func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerLoads {
 	loads := partitionLoads(s)
+	// Start by treating every broker as unregistered. The next loop corrects that for the registered brokers.
 	for _, b := range loads {
-		b.Closed = closedUnregistered
+		b.Closed = becauseUnregistered
 	}
 	for i := range s.Brokers {
 		b := loads.broker(s.Brokers[i].ID)
 		b.Rack = s.Brokers[i].Rack
 		b.Closed = s.Brokers[i].explainNoNewReplicas()
-		b.Demoted = s.Brokers[i].isDemotedAfter(op)
+		b.Demoted = s.Brokers[i].endsUpDemoted(op)
 		// The used disk space normally replaces the sum of the replica sizes. A broker on a shared disk keeps that sum,
 		// because the disk's usage says nothing about one broker, and moves between the sharing brokers do not change it.
 		if total, used, known := s.Brokers[i].Capacity(); known && !disks.sharesDisk(&s.Brokers[i]) {
@@ -94,8 +95,8 @@ func (l brokerLoads) apply(step *Step, p *PartitionSnapshot) {
 func (l brokerLoads) sorted() []Broker {
 	out := make([]Broker, 0, len(l))
 	for _, b := range l {
-		// All replicas of a partition are counted with one size, but really differ a little. An emptied broker can
-		// therefore end up below zero.
+		// The calculation assumes that all replicas of a partition have the same size. Their actual sizes vary slightly, so
+		// the result for an emptied broker can be negative.
 		b.After.Bytes = max(0, b.After.Bytes)
 		out = append(out, *b)
 	}

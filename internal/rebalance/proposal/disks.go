@@ -85,15 +85,16 @@ func (d *diskUsage) dirPaths(p *PartitionSnapshot) []string {
 
 // plannerBrokers converts the brokers of a snapshot to the planner's input.
 func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []placement.Broker {
-	reassigned, traffic := unplannedLoad(s, disks, op)
+	unplannableBytes, unplannableTraffic := loadOfUnplannablePartitions(s, disks, op)
 	out := make([]placement.Broker, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		out[i] = placement.Broker{
 			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.Why, Remedy: b.Remedy,
-			Demoted: b.Demoted, Unplanned: traffic[b.ID],
+			Demoted: b.Demoted, Unplanned: unplannableTraffic[b.ID],
 		}
 		if b.Why == "" && b.Unread != "" {
+			// The planner's Why is a phrase that describes the broker in messages, as in "broker 3 is of unknown disk size".
 			out[i].Why = "of unknown disk size: " + b.Unread
 		}
 		// A broker that did not answer gets no replicas, because its capacity is unknown.
@@ -103,14 +104,14 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 		}
 		brokerDisk := diskID{b.ID, wholeBroker}
 		out[i].Capacity = total
-		out[i].Reassigned = reassigned[brokerDisk]
-		out[i].Other = max(0, used-disks.replicaBytes[brokerDisk])
-		out[i].Sharing = disks.sharedDirCounts[brokerDisk]
+		out[i].Reassigned = unplannableBytes[brokerDisk]           // bytes of replicas that the planner cannot move
+		out[i].Other = max(0, used-disks.replicaBytes[brokerDisk]) // used bytes that belong to no replica of this broker
+		out[i].Sharing = disks.sharedDirCounts[brokerDisk]         // number of log directories on a shared disk, or zero
 		for j, d := range disks.dirs[b.ID] {
 			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
 			if at := (diskID{b.ID, j}); !d.Offline {
 				dir.Capacity = d.Total
-				dir.Reassigned = reassigned[at]
+				dir.Reassigned = unplannableBytes[at]
 				dir.Other = max(0, d.Total-d.Usable-disks.replicaBytes[at])
 				dir.Sharing = disks.sharedDirCounts[at]
 			}
@@ -120,9 +121,9 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 	return out
 }
 
-// unplannedLoad returns the bytes and the traffic of the partitions that cannot be planned, such as those that are already
-// being reassigned. It counts them for the brokers that will hold them once the reassignment is done.
-func unplannedLoad(s *Snapshot, disks *diskUsage, op placement.Operation) (map[diskID]int64, map[int32]placement.Traffic) {
+// loadOfUnplannablePartitions returns the bytes and the traffic of the partitions that cannot be planned, such as those that
+// are already being reassigned. It counts them for the brokers that will hold them once the reassignment is done.
+func loadOfUnplannablePartitions(s *Snapshot, disks *diskUsage, op placement.Operation) (map[diskID]int64, map[int32]placement.Traffic) {
 	bytes := map[diskID]int64{}
 	traffic := map[int32]placement.Traffic{}
 	for i := range s.Partitions {

@@ -21,7 +21,7 @@ import (
 // The first pass checks the syntax, the size limits and the jsonRules, and notes offsets for error messages. The second
 // pass decodes the object.
 
-// readText reads a file of at most limit bytes, and converts it to plain UTF-8.
+// readText reads a file of at most limit bytes. It converts UTF-16 to UTF-8, and removes byte order marks.
 func readText(r io.Reader, limit int64) ([]byte, error) {
 	data, err := readUpTo(r, limit)
 	return textfile.Plain(data), err
@@ -60,9 +60,9 @@ type jsonRules struct {
 	required map[string][]string
 	// nullable are the paths at which null is allowed, and means that nothing is set. That includes everything below them.
 	nullable []string
-	// usedKeys is set for files that may have top-level keys which Sluice ignores. It lists the keys that Sluice does read.
-	// Below any other key, null is allowed.
-	usedKeys []string
+	// knownTopLevelKeys is set for files that may have top-level keys which Sluice ignores. It lists the keys that Sluice does
+	// read. Below any other key, null is allowed.
+	knownTopLevelKeys []string
 	// maxEntries limits the entries of each list and the keys of each object, and with that the memory for decoding.
 	maxEntries int
 }
@@ -70,7 +70,7 @@ type jsonRules struct {
 func (r *jsonRules) allowsNull(path string) bool {
 	isAtOrBelow := func(outer string) bool { return strings.HasPrefix(path+".", outer+".") }
 	isBelowKey := func(key string) bool { return isAtOrBelow("."+key) || isAtOrBelow("."+key+"[]") }
-	return slices.ContainsFunc(r.nullable, isAtOrBelow) || r.usedKeys != nil && !slices.ContainsFunc(r.usedKeys, isBelowKey)
+	return slices.ContainsFunc(r.nullable, isAtOrBelow) || r.knownTopLevelKeys != nil && !slices.ContainsFunc(r.knownTopLevelKeys, isBelowKey)
 }
 
 // jsonFile reads the objects of a plan or a snapshot. Every error has the line and the cause.

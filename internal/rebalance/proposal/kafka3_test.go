@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-func TestBrokerRemovalIsPlannedWhenKafka3OmitsAStoppedBroker(t *testing.T) {
+func TestBrokerRemovalWorksOnKafka3WhenABrokerIsDown(t *testing.T) {
 	for name, test := range map[string]struct {
 		removed int32
 		want    []int32

@@ -11,9 +11,9 @@ import (
 // and the later check of its result use LeaderShare, so that the check asks only for what a plan can reach.
 //
 // Ideally, the broker leads the even share: the number of partitions in the operation's scope, divided among the brokers
-// that hold replicas and are not demoted. That may be out of reach, for two reasons. The broker can take over only
-// partitions of which it has an in-sync replica. And it takes none from a broker that would then lead fewer partitions than
-// the promoted broker.
+// that hold replicas and are not demoted. That may be out of reach, for two reasons:
+//   - The promoted broker can take over only partitions of which it has an in-sync replica.
+//   - No other broker gives up so many partitions that it leads fewer than the promoted broker.
 type LeaderShare struct {
 	// Current counts the partitions that have the broker as their preferred leader. A partition that is being reassigned
 	// counts for its current leader instead.
@@ -57,9 +57,9 @@ const (
 // countedPartition is a partition in the scope of a promotion.
 type countedPartition struct {
 	*PartitionSnapshot
-	// countedLeader is the broker that is counted as the partition's leader: the planned preferred leader, or the
-	// current leader during a reassignment.
-	countedLeader int32
+	// plannedLeader is the partition's preferred leader once the plan is done. A partition that is being reassigned cannot
+	// be planned, so this is its current leader.
+	plannedLeader int32
 	obstacle      reorderObstacle
 }
 
@@ -80,7 +80,7 @@ func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		assignable[b.ID] = !b.Cordoned
-		demoted[b.ID] = b.isDemotedAfter(op)
+		demoted[b.ID] = b.endsUpDemoted(op)
 	}
 	sharingBrokers := map[int32]bool{}
 	for i := range s.Partitions {
@@ -93,7 +93,7 @@ func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string
 		if len(target) == 0 || !p.isAffectedBy(op, includesTopic) {
 			continue
 		}
-		p.countedLeader = target[0]
+		p.plannedLeader = target[0]
 		for _, id := range target {
 			if !assignable[id] {
 				p.obstacle = replicaOnCordonedBroker
@@ -103,10 +103,10 @@ func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string
 			}
 		}
 		if p.Reassigning() {
-			p.countedLeader = p.Leader
+			p.plannedLeader = p.Leader
 			p.obstacle = reassignmentInFlight
 		}
-		c.byBroker[p.countedLeader]++
+		c.byBroker[p.plannedLeader]++
 		c.partitions = append(c.partitions, p)
 	}
 	c.evenShare = len(c.partitions) / max(1, len(sharingBrokers))
@@ -115,29 +115,29 @@ func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string
 
 // couldTakeOver reports whether a broker could become the leader of a partition, apart from the partition's obstacle.
 func (c *leaderCounts) couldTakeOver(p *countedPartition, id int32) bool {
-	return p.countedLeader != id && slices.Contains(p.Replicas, id) && !slices.Contains(p.Removing, id) &&
+	return p.plannedLeader != id && slices.Contains(p.Replicas, id) && !slices.Contains(p.Removing, id) &&
 		!p.Lags(id) && c.mayLead[id]
 }
 
 func (c *leaderCounts) shareOf(id int32) LeaderShare {
 	return LeaderShare{
 		Current:            c.byBroker[id],
-		Reachable:          c.reachableLeaderCount(id, noObstacle),
-		AfterReassignments: c.reachableLeaderCount(id, reassignmentInFlight),
-		WithoutCordons:     c.reachableLeaderCount(id, replicaOnCordonedBroker),
+		Reachable:          c.achievableLeaderCount(id, noObstacle),
+		AfterReassignments: c.achievableLeaderCount(id, reassignmentInFlight),
+		WithoutCordons:     c.achievableLeaderCount(id, replicaOnCordonedBroker),
 	}
 }
 
-// reachableLeaderCount returns how many partitions a broker can lead, up to the even share. The broker may take over
+// achievableLeaderCount returns how many partitions a broker can lead, up to the even share. The broker may take over
 // partitions that have no obstacle, or whose obstacle is ignoredObstacle.
 //
 // It tries each share, from the even share downward. For a share of 10, a broker that leads 13 partitions hands over at
 // most 3, so that it keeps as many as the promoted broker gets.
-func (c *leaderCounts) reachableLeaderCount(id int32, ignoredObstacle reorderObstacle) int {
+func (c *leaderCounts) achievableLeaderCount(id int32, ignoredObstacle reorderObstacle) int {
 	candidatesByLeader := map[int32]int{}
 	for i := range c.partitions {
 		if p := &c.partitions[i]; (p.obstacle == noObstacle || p.obstacle == ignoredObstacle) && c.couldTakeOver(p, id) {
-			candidatesByLeader[p.countedLeader]++
+			candidatesByLeader[p.plannedLeader]++
 		}
 	}
 	for share := c.evenShare; share > c.byBroker[id]; share-- {

@@ -13,8 +13,8 @@ import (
 // This file has the rules about leaders in a proposal. A demoted broker keeps its replicas but should lead no partitions,
 // and promoting the broker ends that. A step of a proposal is the change of one partition.
 
-// isDemotedAfter reports whether a broker is demoted once an operation is done.
-func (b *BrokerSnapshot) isDemotedAfter(op placement.Operation) bool {
+// endsUpDemoted reports whether a broker is demoted once an operation is done.
+func (b *BrokerSnapshot) endsUpDemoted(op placement.Operation) bool {
 	if op.Mode.OnlyReorders() && slices.Contains(op.Brokers, b.ID) {
 		return op.Mode == placement.DemoteBrokers
 	}
@@ -26,7 +26,7 @@ func eligibleLeaders(s *Snapshot, op placement.Operation) map[int32]bool {
 	mayLead := make(map[int32]bool, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		mayLead[b.ID] = !b.Fenced && !op.Scope.ExcludesBroker(b.ID) && !b.isDemotedAfter(op)
+		mayLead[b.ID] = !b.Fenced && !op.Scope.ExcludesBroker(b.ID) && !b.endsUpDemoted(op)
 	}
 	return mayLead
 }

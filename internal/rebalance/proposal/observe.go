@@ -55,7 +55,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := view.Current()
+	partitions, err := view.Current() // fails if the metadata could not be read or is stale
 	if err != nil {
 		return nil, err
 	}
@@ -63,6 +63,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	if err != nil {
 		return nil, err
 	}
+	// Kafka 3 does not list stopped brokers, so find them in the assignments of the partitions.
 	registration := view.Registration.WithStopped(partitions)
 	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, OnlyRunning: registration.OnlyRunning}
 	locations := newReplicaLocations(partitions)
@@ -170,12 +171,12 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, readErr error, 
 	for _, d := range dirs {
 		out.LogDirs = append(out.LogDirs, LogDir{Path: d.Path, Total: d.Total, Usable: d.Usable, Cordoned: d.Cordoned, Offline: d.Offline})
 	}
-	cordoned, usable := cluster.Cordoned(b.ID)
+	cordoned, hasOnlineLogDir := cluster.Cordoned(b.ID)
 	out.Cordoned = cordoned
 	switch {
 	case readErr != nil:
 		out.Unread = readErr.Error()
-	case !b.Fenced && !usable:
+	case !b.Fenced && !hasOnlineLogDir:
 		out.Unread = fmt.Sprintf("none of its %d log directories is online", len(dirs))
 	}
 	return out

@@ -48,7 +48,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	p.writeBrokers(&out)
 	out.WriteString("\n")
 	p.writeTraffic(&out)
-	p.writeReplaced(&out)
+	p.writeCanceledReassignments(&out)
 	switch copied := p.Bytes(); {
 	case len(p.Steps) == 0 && len(p.Replaces) > 0:
 		writeParagraph(&out, "", "Nothing else changes.")
@@ -175,7 +175,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 		incoming := "-"
 		if b.Incoming > 0 {
 			incoming = words.Size(b.Incoming)
-		} else if b.Closed == closedOutOfScope {
+		} else if b.Closed == becauseOutOfScope {
 			incoming = "excluded"
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, words.Line(shortenRack(cmp.Or(b.Rack, "-"))), used,
@@ -189,7 +189,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 func (p *Proposal) writeUnavailableBrokers(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Closed != "" && b.Closed != closedOutOfScope && !p.removes(b.ID) {
+		if b.Closed != "" && b.Closed != becauseOutOfScope && !p.removes(b.ID) {
 			writeParagraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// A promotion gives leadership back to brokers that were demoted (barred from leading). Each promoted broker should then
-// lead its share of the partitions, ideally the even share: the number of partitions divided by the number of brokers that
-// hold replicas and may lead.
+// A promotion gives leadership back to brokers that were demoted (barred from leading). The even share is the number of
+// partitions divided by the number of brokers that hold replicas and may lead. A promoted broker's share is the number of
+// partitions that it should then lead: the even share, or fewer if it cannot take over that many (see LeaderShare).
 
 const (
 	// acceptedTrafficRatio and plannedTrafficRatio are multiples of the mean traffic per broker. A broker that leads a few
@@ -80,7 +80,7 @@ func (pr *promotion) giveLeadersTo(id int32) (changed bool) {
 	for _, donorMinimum := range []int{pr.evenShare + 1, pr.evenShare, 0} {
 		for _, p := range candidates {
 			leaderCount := pr.byBroker[id]
-			if leaderCount < pr.evenShare && pr.byBroker[p.countedLeader] > max(donorMinimum, leaderCount+1) &&
+			if leaderCount < pr.evenShare && pr.byBroker[p.plannedLeader] > max(donorMinimum, leaderCount+1) &&
 				pr.canTakeTraffic(p, id, donorMinimum == 0) {
 				pr.setLeader(p, id)
 				changed = true
@@ -99,7 +99,7 @@ func (pr *promotion) takeoverCandidates(id int32) []*countedPartition {
 	for i := range pr.partitions {
 		p := &pr.partitions[i]
 		partitionsByTopic[p.Topic]++
-		if p.countedLeader == id {
+		if p.plannedLeader == id {
 			ledByTopic[p.Topic]++
 		} else if p.obstacle == noObstacle && pr.couldTakeOver(p, id) {
 			candidates = append(candidates, p)
@@ -117,9 +117,15 @@ func (pr *promotion) takeoverCandidates(id int32) []*countedPartition {
 	return candidates
 }
 
+// leaderTraffic returns the traffic that a partition puts on its leader.
+func (p *countedPartition) leaderTraffic() placement.Traffic {
+	const isLeader = true
+	return p.replicaTraffic(len(p.Replicas), isLeader)
+}
+
 // relativeTraffic returns a partition's traffic divided by the mean traffic per partition, but at least idleTrafficRatio.
 func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
-	return max(idleTrafficRatio, ratioToMean(p.replicaTraffic(len(p.Replicas), true), pr.meanTraffic)*float64(pr.evenShare))
+	return max(idleTrafficRatio, ratioToMean(p.leaderTraffic(), pr.meanTraffic)*float64(pr.evenShare))
 }
 
 // canTakeTraffic reports whether a broker can take the traffic of one more partition. It can if the partition is idle, or
@@ -127,11 +133,12 @@ func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
 // would otherwise have neither its share of the leaders nor its share of the traffic.
 func (pr *promotion) canTakeTraffic(p *countedPartition, id int32, lastResort bool) bool {
 	after := pr.loads.broker(id).After.Traffic
-	after.Add(p.replicaTraffic(len(p.Replicas), true), 1)
+	after.Add(p.leaderTraffic(), 1)
 	if pr.relativeTraffic(p) <= idleTrafficRatio || ratioToMean(after, pr.meanTraffic) <= placement.TrafficAim {
 		return true
 	}
-	return lastResort && pr.byBroker[id] < minLeaders(pr.evenShare) && !pr.reachesTrafficRatio(id, plannedTrafficRatio)
+	leadsTooFewPartitions := pr.byBroker[id] < minLeaders(pr.evenShare)
+	return lastResort && leadsTooFewPartitions && !pr.reachesTrafficRatio(id, plannedTrafficRatio)
 }
 
 func (pr *promotion) reachesTrafficRatio(id int32, ratio float64) bool {
@@ -152,9 +159,9 @@ func (pr *promotion) setLeader(p *countedPartition, id int32) {
 	}
 	pr.loads.apply(&Step{From: p.Replicas, To: target}, &before)
 	pr.targets[p.PartitionSnapshot] = target
-	pr.byBroker[p.countedLeader]--
+	pr.byBroker[p.plannedLeader]--
 	pr.byBroker[id]++
-	p.countedLeader = id
+	p.plannedLeader = id
 }
 
 func (pr *promotion) assignments() (out []placement.Assignment) {
@@ -174,8 +181,9 @@ func (pr *promotion) assignments() (out []placement.Assignment) {
 func (pr *promotion) partitionsToWaitFor(op placement.Operation) (out []placement.LeftOut) {
 	var waitingBrokers []int32
 	for _, id := range pr.promotedBrokers {
-		if share := pr.shareOf(id); share.FallsShortOf(share.AfterReassignments) &&
-			!pr.reachesTrafficRatio(id, acceptedTrafficRatio) {
+		// Compare how many partitions the broker leads with how many it could lead once the reassignments have ended.
+		share := pr.shareOf(id)
+		if share.FallsShortOf(share.AfterReassignments) && !pr.reachesTrafficRatio(id, acceptedTrafficRatio) {
 			waitingBrokers = append(waitingBrokers, id)
 		}
 	}
@@ -232,7 +240,7 @@ func (p *Proposal) WithTrafficShare() (ids []int32) {
 // record which.
 func (p *Proposal) PossiblyCordoned() (ids []int32) {
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != closedDown && b.Closed != closedOutOfScope {
+		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != becauseBrokerIsDown && b.Closed != becauseOutOfScope {
 			ids = append(ids, b.ID)
 		}
 	}

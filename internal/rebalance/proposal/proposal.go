@@ -109,13 +109,13 @@ func (p *Proposal) Unread() []int32 {
 
 // Values of Broker.Closed for a broker that did not answer. They are stored in plans, so their wording must stay.
 const (
-	closedDown         = "it is down"
-	closedUnregistered = "it is not registered"
-	closedUnread       = "it could not be asked about its disks: "
+	becauseBrokerIsDown   = "it is down"
+	becauseUnregistered   = "it is not registered"
+	becauseDiskReadFailed = "it could not be asked about its disks: "
 )
 
 func (b *Broker) hasAnswered() bool {
-	return b.Closed != closedDown && b.Closed != closedUnregistered && !strings.HasPrefix(b.Closed, closedUnread)
+	return b.Closed != becauseBrokerIsDown && b.Closed != becauseUnregistered && !strings.HasPrefix(b.Closed, becauseDiskReadFailed)
 }
 
 // Bytes returns how many bytes are copied between brokers.
@@ -179,18 +179,18 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	loads := initialLoads(s, disks, op)
 	out.Steps = buildSteps(s, op, includesTopic, plan.Assignments, loads)
 	out.Brokers = loads.sorted()
-	out.closeOutOfScopeBrokers()
-	out.setTraffic(s.measurement(), plan.Hot)
+	out.markOutOfScopeBrokers()
+	out.setTraffic(s.measurement(), plan.Hot) // plan.Hot lists the partitions that are too busy for any one broker
 	return out, nil
 }
 
-// closedOutOfScope is the value of Broker.Closed for a broker that is out of scope.
-const closedOutOfScope = "it is excluded"
+// becauseOutOfScope is the value of Broker.Closed for a broker that is out of scope.
+const becauseOutOfScope = "it is excluded"
 
-func (p *Proposal) closeOutOfScopeBrokers() {
+func (p *Proposal) markOutOfScopeBrokers() {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; p.Operation.Scope.ExcludesBroker(b.ID) && !p.removes(b.ID) {
-			b.Closed = cmp.Or(b.Closed, closedOutOfScope)
+			b.Closed = cmp.Or(b.Closed, becauseOutOfScope)
 		}
 	}
 }
@@ -266,6 +266,8 @@ func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includesTopic f
 		factor, requested := op.Factors[p.Topic]
 		return requested && len(p.Replicas)-len(p.Removing) != int(factor)
 	default:
+		// Topics are excluded in two ways. Topics outside op.Scope (includesTopic) never change. Topics in op.ExcludedTopics
+		// stay as they are too, except that their replicas leave a removed broker.
 		return includesTopic(p.Topic) && !slices.Contains(op.ExcludedTopics, p.Topic)
 	}
 }

@@ -60,7 +60,7 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 	}
 }
 
-func TestProposalDoesNotRestoreALeftoverThrottleOnAnAddedBroker(t *testing.T) {
+func TestProposalClearsALeftoverThrottleOnAnAddedBroker(t *testing.T) {
 	rate := int64(1000)
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{{ID: 0, LogDirs: disk(1000, 500)}, {ID: 1, LogDirs: disk(1000, 1000)}},
@@ -79,7 +79,7 @@ func TestProposalDoesNotRestoreALeftoverThrottleOnAnAddedBroker(t *testing.T) {
 }
 
 // Brokers on one disk, as in kind or minikube, all report what is on it.
-func TestNewBrokerOnASharedDiskGetsReplicasOnlyUpToTheDiskLimit(t *testing.T) {
+func TestPlanRespectsTheDiskLimitWhenAllBrokersShareOneDisk(t *testing.T) {
 	for name, tc := range map[string]struct {
 		usable int64
 		bytes  int64 // of each of 80 replicas

@@ -17,7 +17,7 @@ import (
 func (p *Proposal) Warnings() []string {
 	var out []string
 	for _, warning := range []string{
-		p.lostReplicasWarning(), p.lostRacksWarning(), p.unknownRacksWarning(), p.missingRacksWarning(),
+		p.lostReplicasWarning(), p.fewerRacksWarning(), p.rackOfStoppedBrokerWarning(), p.rackNotConfiguredWarning(),
 		p.demotedLeadersWarning(), p.hotPartitionsWarning(), p.unevenTrafficWarning(), p.unevenDisksWarning(),
 	} {
 		if warning != "" {
@@ -59,8 +59,8 @@ func (r brokerRacks) racksGained(s *Step) int {
 	return max(1, len(r.distinctRacks(s.To))) - max(1, min(len(r.distinctRacks(s.From)), len(s.To)))
 }
 
-// lostRacksWarning warns if the plan leaves partitions in fewer racks than before. It returns "" otherwise.
-func (p *Proposal) lostRacksWarning() string {
+// fewerRacksWarning warns if the plan leaves partitions in fewer racks than before. It returns "" otherwise.
+func (p *Proposal) fewerRacksWarning() string {
 	racks := p.racks()
 	lostRacks := map[string]bool{}
 	var firstStep *Step
@@ -90,7 +90,7 @@ func (p *Proposal) lostRacksWarning() string {
 	}
 	rackList += strings.Join(slices.Sorted(maps.Keys(lostRacks)), ", ")
 	remedy := "first add"
-	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == closedOutOfScope && lostRacks[b.Rack] }) {
+	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == becauseOutOfScope && lostRacks[b.Rack] }) {
 		remedy = "include"
 	}
 	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, %s a broker in %s.",
@@ -98,9 +98,9 @@ func (p *Proposal) lostRacksWarning() string {
 		len(racks.distinctRacks(firstStep.To)), remedy, rackList)
 }
 
-// missingRacksWarning names the brokers that can get replicas but have no rack. It returns "" if there are none, or if no
-// broker has a rack at all.
-func (p *Proposal) missingRacksWarning() string {
+// rackNotConfiguredWarning names the brokers that can get replicas but have no broker.rack. It returns "" if there are none,
+// or if no broker has a rack at all.
+func (p *Proposal) rackNotConfiguredWarning() string {
 	var withoutRack []int32
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Rack == "" && b.Closed == "" && !p.removes(b.ID) {

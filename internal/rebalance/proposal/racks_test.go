@@ -33,7 +33,7 @@ func printed(t *testing.T, p *proposal.Proposal) string {
 	return strings.Join(strings.Fields(out.String()), " ")
 }
 
-func TestPrintedPlanBeginsWithWarningsAboutLostOrMissingRacks(t *testing.T) {
+func TestPrintedPlanBeginsWithAWarningIfRackAwarenessIsAtRisk(t *testing.T) {
 	const (
 		lost = "This plan leaves 6 partitions in fewer racks: orders-0 goes from 3 to 2. The failure of one rack then takes more of their replicas. " +
 			"To prevent that, first add a broker in rack c."

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-func TestPlansWithFiltersOrTrafficFromAnEarlierReleaseAreDecodedCompletely(t *testing.T) {
+func TestDecodeKeepsTheTopicSelectionAndTrafficOfOlderStoredPlans(t *testing.T) {
 	for file, want := range map[string]*proposal.Proposal{"scoped.plan": scopedExample(), "traffic.plan": trafficExample()} {
 		got, err := proposal.Decode(stored.Third.File(t, file))
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -55,7 +55,7 @@ func TestTrafficSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T)
 	}
 }
 
-func TestSnapshotFromAnEarlierReleaseIsRefusedIfACountedPartitionIsMissing(t *testing.T) {
+func TestOlderSnapshotFileIsRefusedIfItLacksItsLastPartition(t *testing.T) {
 	file, want := stored.Fourth.File(t, "snapshot.jsonl"), releasedTrafficSnapshot()
 	want.Counted = true
 	got, err := proposal.ReadSnapshot(bytes.NewReader(file))
@@ -68,7 +68,7 @@ func TestSnapshotFromAnEarlierReleaseIsRefusedIfACountedPartitionIsMissing(t *te
 	}
 }
 
-func TestPlansFromAnEarlierReleaseThatBalanceTrafficOrDemoteBrokersAreAccepted(t *testing.T) {
+func TestSluiceCanExecuteJSONPlansFromAnEarlierRelease(t *testing.T) {
 	for _, name := range []string{"traffic-plan", "demotion-plan"} {
 		t.Run(name, func(t *testing.T) {
 			printed := stored.Third.File(t, name+".json")

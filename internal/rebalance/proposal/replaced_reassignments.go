@@ -119,7 +119,7 @@ func (g *Given) Lists(reassignment Step) bool {
 // maxReplacedLines bounds the replaced reassignments that a printed plan describes one by one.
 const maxReplacedLines = 10
 
-func (p *Proposal) writeReplaced(out *strings.Builder) {
+func (p *Proposal) writeCanceledReassignments(out *strings.Builder) {
 	if len(p.Replaces) == 0 {
 		return
 	}

@@ -9,9 +9,8 @@ const (
 	// usageTolerance is how much two brokers may disagree about the used space of one disk, as a fraction of the disk's
 	// size. Their reports differ because the brokers are not asked at the same moment.
 	usageTolerance = 0.001
-	// maxDedicatedOverhead is the largest fraction of a disk that other data takes if one broker has the disk to itself.
-	// Other data is everything but the broker's replicas, including the file system's reserve. More than this fraction
-	// suggests a shared disk.
+	// maxDedicatedOverhead is how much of a disk may be used by anything but a broker's own replicas, such as the file
+	// system's reserve, as a fraction of the disk's size. More than this suggests that other brokers use the disk too.
 	maxDedicatedOverhead = 0.1
 )
 

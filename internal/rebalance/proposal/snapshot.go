@@ -28,8 +28,8 @@ type Snapshot struct {
 	// measured. The partitions may still have rates then, if a user has added them to a snapshot file, and plans use these
 	// rates too.
 	Traffic *Measured `json:"traffic,omitempty"`
-	// Counted reports that the snapshot was read from a file that states its number of partitions. That number has been
-	// checked, so the file has not lost a partition.
+	// Counted reports that the snapshot was read from a file whose first line has "partitionCount". ReadSnapshot has checked
+	// that count, so the file has not lost a partition.
 	Counted bool `json:"-"`
 }
 
@@ -146,9 +146,9 @@ func (b *BrokerSnapshot) explainNoNewReplicas() string {
 	_, _, known := b.Capacity()
 	switch {
 	case b.Fenced:
-		return closedDown
+		return becauseBrokerIsDown
 	case b.Unread != "":
-		return closedUnread + b.Unread
+		return becauseDiskReadFailed + b.Unread
 	case b.Cordoned || b.Excluded:
 		return "it is " + cmp.Or(b.Why, "cordoned")
 	case !known:

@@ -39,7 +39,7 @@ func (s *Snapshot) Write(w io.Writer) error {
 
 // Bounds of a snapshot file.
 const (
-	// maxSnapshotBytes is enough for a million partitions in UTF-16.
+	// maxSnapshotBytes is enough for a million partitions, even if Windows has saved the file as UTF-16, which doubles its size.
 	maxSnapshotBytes      = 512 << 20
 	maxSnapshotPartitions = 2_000_000
 	maxSnapshotBrokers    = 10_000
@@ -78,6 +78,7 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 		return nil, err
 	}
 	s := &f.header.Snapshot
+	// Without a partition count, lost lines may have gone unnoticed. Callers can warn of that.
 	s.Counted = f.header.PartitionCount != nil
 	slices.SortFunc(s.Brokers, func(a, b BrokerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int { return comparePartitions(&a, &b) })

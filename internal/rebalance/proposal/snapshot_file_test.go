@@ -78,7 +78,7 @@ func TestADamagedSnapshotIsRefusedWithTheLineAndTheCause(t *testing.T) {
 	}
 }
 
-func TestASnapshotThatIsCutAnywhereOrLosesAnyLineIsRefused(t *testing.T) {
+func TestSnapshotFileIsRefusedIfItIsTruncatedOrLacksALine(t *testing.T) {
 	s := crowded(rand.New(rand.NewPCG(1, 1)))
 	s.Partitions = s.Partitions[:8]
 	var file bytes.Buffer

@@ -14,20 +14,21 @@ import (
 // This file adds measured traffic to snapshots and proposals, and computes how evenly the traffic is spread over the
 // brokers. A blind spot is a note for the user that the measurement misses some traffic or may have it wrong.
 
-// Measured describes the measurement that the rates of the partitions come from.
+// Measured says when the partitions' traffic was measured, and what the measurement has missed. It holds no rates.
 type Measured struct {
 	// Window is the time span of the measurement. It is zero if a user added the rates to a snapshot file by hand.
 	Window     traffic.Window      `json:"window,omitzero"`
 	BlindSpots []traffic.BlindSpot `json:"blindSpots,omitempty"`
 }
 
-// Traffic is what a proposal knows of the traffic, besides the loads of its brokers.
+// Traffic summarizes the traffic in a proposal: when it was measured, which partitions are too busy, and how even it is before
+// and after the plan. The bytes per second of each broker are in that broker's Load.
 type Traffic struct {
 	Measured
 	// Hot lists the partitions that alone have more traffic than one broker should have, the busiest first.
 	Hot []placement.Hot `json:"hot,omitempty"`
-	// Before and After hold, for each kind of traffic, the traffic of the busiest broker divided by the mean of the
-	// brokers, before and after the plan. A ratio is zero if there is no traffic of that kind.
+	// Before and After hold ratios, not bytes per second: for each kind of traffic, the traffic of the busiest broker divided
+	// by the mean of the brokers. A ratio is zero if there is no traffic of that kind.
 	Before placement.Traffic `json:"busiestToMeanBefore"`
 	After  placement.Traffic `json:"busiestToMeanAfter"`
 }
@@ -173,7 +174,7 @@ func (p *Proposal) spreadOf(kind trafficKind, afterPlan bool) (s trafficSpread) 
 //     leaders have.
 func (p *Proposal) countsForMean(b *Broker, kind trafficKind, afterPlan bool) bool {
 	switch {
-	case b.Closed == closedDown, b.Closed == closedUnregistered, b.Closed != "" && b.Before.Replicas == 0:
+	case b.Closed == becauseBrokerIsDown, b.Closed == becauseUnregistered, b.Closed != "" && b.Before.Replicas == 0:
 		return false
 	case p.removes(b.ID), b.Demoted && kind.leadersOnly:
 		return (!afterPlan || len(p.Steps) == 0) && b.Before.Leaders > 0

@@ -55,7 +55,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		writeParagraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
 	}
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed == closedDown && b.Before.Replicas > 0 {
+		if b := &p.Brokers[i]; b.Closed == becauseBrokerIsDown && b.Before.Replicas > 0 {
 			writeParagraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
 		}
 	}
@@ -118,6 +118,7 @@ func (p *Proposal) unevenTrafficWarning() string {
 	if worst.peakToMean() <= maxTrafficRatio || p.hasNegligibleTraffic() {
 		return ""
 	}
+	// kind.name completes "bytes in", "bytes out" or "bytes from producers".
 	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s",
 		worst.busiestBroker, worst.peakToMean(), kind.name, p.explainUnevenTraffic(worst))
 }
@@ -132,7 +133,7 @@ func (p *Proposal) explainUnevenTraffic(s trafficSpread) string {
 		return "Some partitions cannot be changed at the moment."
 	case p.everyBrokerHasAllTraffic():
 		return "Every broker has all busy partitions, so no copy can help: there are too few of them, or they are too unequal."
-	case op.Mode == placement.Leaders:
+	case op.Mode == placement.Leaders: // changing leaders is not enough, so replicas have to move
 		return "Other leaders do not even that out: only copying replicas would help, in a full rebalance with traffic."
 	case op.Mode == placement.Full:
 		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."

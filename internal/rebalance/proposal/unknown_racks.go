@@ -7,13 +7,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// unknownRacksWarning warns if the plan changes partitions that have a replica on a stopped broker whose rack is unknown.
-// The planner cannot keep such partitions rack-aware. It returns "" if no broker has a rack at all.
-func (p *Proposal) unknownRacksWarning() string {
+// rackOfStoppedBrokerWarning warns if the plan changes partitions that have a replica on a stopped broker whose rack is
+// unknown. Kafka before 4.0 reports racks only for running brokers, so the planner cannot keep such partitions rack-aware. It
+// returns "" if no broker has a rack at all.
+func (p *Proposal) rackOfStoppedBrokerWarning() string {
 	var unknown []int32
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Rack == "" && b.Closed == closedDown && slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
+		if b.Rack == "" && b.Closed == becauseBrokerIsDown && slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
 			unknown = append(unknown, b.ID)
 		}
 	}

@@ -92,10 +92,10 @@ func (c *planCheck) mayEndUpInLogDirs(paths []string, p *PartitionSnapshot, step
 	return at >= 0 && slices.Contains(paths, c.disks.dirs[broker][at].Path)
 }
 
-// brokersFarBelowPlan returns the brokers that end up with less than half of what the reviewed plan shows for them. It
-// compares replicas if the operation adds brokers, and leaders if the operation promotes brokers (gives leadership back to
-// them).
-func (c *planCheck) brokersFarBelowPlan(loads brokerLoads) (out []placement.Unmet) {
+// brokersWithTooFewReplicasOrLeaders returns the brokers that end up with less than half of what the reviewed plan shows for
+// them. It compares replicas if the operation adds brokers, and leaders if the operation promotes brokers (gives leadership
+// back to them).
+func (c *planCheck) brokersWithTooFewReplicasOrLeaders(loads brokerLoads) (out []placement.Unmet) {
 	op := c.Operation()
 	for _, planned := range c.Reviewed.Brokers {
 		current := loads[planned.ID]
@@ -116,7 +116,8 @@ func (c *planCheck) brokersFarBelowPlan(loads brokerLoads) (out []placement.Unme
 }
 
 // lostReplicasWarning warns of steps that lower the replication factor although the operation does not ask for that. The
-// planner creates no such steps, so the file was edited or has lost a line.
+// planner creates no such steps, so the file was edited or has lost a line. A file in Kafka's format gets no warning, because
+// it states no operation, only the assignments that the user wants.
 func (p *Proposal) lostReplicasWarning() string {
 	if p.Operation.Mode == placement.Assigned || p.Operation.Mode == placement.ChangeReplicas {
 		return ""

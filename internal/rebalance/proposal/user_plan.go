@@ -21,10 +21,10 @@ import (
 // These constants limit the size of a plan file. They are chosen so that the resulting proposal can be stored, and is not
 // too large for Decode to read back.
 const (
-	maxPlanFileBytes = 128 << 20
-	maxEntries       = 200_000
-	maxTrafficBytes  = 512 << 10
-	maxReplicas      = 100
+	maxPlanFileBytes    = 128 << 20
+	maxEntries          = 200_000
+	maxTrafficJSONBytes = 512 << 10
+	maxReplicas         = 100
 )
 
 // Given is a plan that the user has given in a file: either a plan that Sluice printed as JSON, or a reassignment in the
@@ -56,7 +56,8 @@ const (
 	proposedHeading = "Proposed partition reassignment configuration"
 )
 
-// planRules says which keys a plan file must have, and where it may have null.
+// planRules says which keys a plan file must have, and where it may have null. A top-level key that is not among the known
+// keys may have any content.
 var planRules = &jsonRules{
 	required: map[string][]string{
 		".partitions[]": {"topic", "partition", "replicas"},
@@ -66,9 +67,9 @@ var planRules = &jsonRules{
 		".unmet[]":      {"broker", "why"},
 		".brokers[]":    {"id"},
 	},
-	nullable:   []string{".throttles", ".partitions[].log_dirs"},
-	usedKeys:   []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "replaces", "leftout", "unmet", "brokers", "traffic"},
-	maxEntries: maxEntries,
+	nullable:          []string{".throttles", ".partitions[].log_dirs"},
+	knownTopLevelKeys: []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "replaces", "leftout", "unmet", "brokers", "traffic"},
+	maxEntries:        maxEntries,
 }
 
 // ReadGiven reads a plan file, and refuses it if it has mistakes that can be found without looking at a cluster.
@@ -173,8 +174,8 @@ func (p *Proposal) checkTraffic() error {
 	if p.Traffic == nil {
 		return nil
 	}
-	if text, err := json.Marshal(p.Traffic); err != nil || len(text) > maxTrafficBytes {
-		return fmt.Errorf(`"traffic" is larger than the limit of %d KiB`, maxTrafficBytes>>10)
+	if text, err := json.Marshal(p.Traffic); err != nil || len(text) > maxTrafficJSONBytes {
+		return fmt.Errorf(`"traffic" is larger than the limit of %d KiB`, maxTrafficJSONBytes>>10)
 	}
 	for i := range p.Brokers {
 		for _, kind := range trafficKinds {

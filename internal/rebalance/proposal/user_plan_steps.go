@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// This file turns a plan from a file (a Given) into the steps that are still to be executed. A step is the reassignment of
+// This file turns a plan file from the user into the steps that are still to be executed. A step is the reassignment of
 // one partition. The file is either an assignment in Kafka's format, or a reviewed plan: one that Sluice printed earlier,
 // and that the user passes back.
 
@@ -60,11 +60,11 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	out.Brokers = loads.sorted()
-	out.closeOutOfScopeBrokers()
+	out.markOutOfScopeBrokers()
 	out.setTraffic(s.measurement(), nil)
 	if g.Reviewed != nil {
 		out.LeftOut = check.leftOutPartitions(out.Steps, includesTopic)
-		out.Unmet = append(check.unmetBrokers(len(out.Steps)), check.brokersFarBelowPlan(loads)...)
+		out.Unmet = append(check.unmetGoals(len(out.Steps)), check.brokersWithTooFewReplicasOrLeaders(loads)...)
 		out.copyReviewedTraffic(g.Reviewed)
 	}
 	return out, nil
@@ -142,7 +142,7 @@ func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 	if g.Reviewed != nil {
 		for _, b := range g.Reviewed.Brokers {
 			// Before 4.0, Kafka does not report the rack of a broker that is down.
-			if b.Rack != "" || b.Closed != closedDown {
+			if b.Rack != "" || b.Closed != becauseBrokerIsDown {
 				c.reviewedRacks[b.ID] = b.Rack
 			}
 		}
@@ -192,7 +192,7 @@ func (c *planCheck) missingPartitionReason(t *Target) string {
 
 // describeChangeSincePlan describes how a partition has changed since its step was planned, or returns "" if the step still
 // applies. The step applies if the partition has the assignment from before the step, the target assignment, or an
-// assignment in between. That happens if the step was stopped after only some of its new replicas were copied.
+// assignment in between. A step leaves an assignment in between if it is stopped after copying only some of its new replicas.
 func describeChangeSincePlan(planned *Step, p *PartitionSnapshot) string {
 	switch current := p.Replicas; {
 	case planned.TopicID != p.TopicID:
@@ -312,7 +312,7 @@ func (c *planCheck) describeBrokerProblem(step *Step) string {
 // the rollback of the demotion.
 func (c *planCheck) describeLeaderProblem(step *Step) string {
 	b := c.brokers[step.To[0]]
-	if c.Reviewed == nil || b == nil || !b.isDemotedAfter(c.Operation()) || !step.Elects() ||
+	if c.Reviewed == nil || b == nil || !b.endsUpDemoted(c.Operation()) || !step.Elects() ||
 		slices.Contains(c.Reviewed.Demoted(), b.ID) {
 		return ""
 	}
@@ -336,6 +336,7 @@ func (c *planCheck) describeReplicaProblem(step *Step, p *PartitionSnapshot) str
 		return fmt.Sprintf("it would have %s, and min.insync.replicas is %d; keep more replicas, or lower that option of the topic first",
 			words.Count(len(step.To), "replica"), minISR)
 	case len(added) == 0 && len(outOfSync) > 0 && len(brokerids.Without(leaving, p.OutOfSync)) > 0:
+		// The user can wait until the lagging replica is in sync, or remove the lagging replica instead of the in-sync one.
 		return fmt.Sprintf("it would lose a replica that is in sync, and the one on broker %d is not; wait until it is, or remove that one", outOfSync[0])
 	}
 	return ""

@@ -84,15 +84,16 @@ func (c *planCheck) disksOverLimit() (out []fullDisk) {
 	return out
 }
 
-// unmetBrokers returns the brokers for which a reviewed plan, one that Sluice printed earlier, does not achieve its
-// operation. These are normally just the brokers that the plan itself lists as unmet.
+// unmetGoals returns the brokers for which a reviewed plan, one that Sluice printed earlier, misses its goal, each with the
+// reason. Normally these are just the entries under "unmet" in the plan file.
 //
 // A plan in the mode Relieve should bring all disks below the limit, so the brokers whose disks would stay above it are
-// added. That check is skipped if all steps are done, because deleted replicas occupy the disks for another minute
-// (file.delete.delay.ms).
-func (c *planCheck) unmetBrokers(stepsLeft int) []placement.Unmet {
+// added. That check is skipped if the plan has steps and all of them are done, because deleted replicas occupy the disks for
+// another minute (file.delete.delay.ms).
+func (c *planCheck) unmetGoals(stepsLeft int) []placement.Unmet {
 	out := slices.Clone(c.Reviewed.Unmet)
-	if c.Operation().Mode != placement.Relieve || stepsLeft == 0 && len(c.Targets) > 0 {
+	allStepsAreDone := stepsLeft == 0 && len(c.Targets) > 0
+	if c.Operation().Mode != placement.Relieve || allStepsAreDone {
 		return out
 	}
 	for _, disk := range c.disksOverLimit() {

@@ -49,7 +49,7 @@ func afterEdit(t *testing.T, op placement.Operation, edit func(*proposal.Proposa
 	return p
 }
 
-func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t *testing.T) {
+func TestEditedPlanIsReportedAsIncompleteIfItOmitsNecessaryMoves(t *testing.T) {
 	remove := placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{0}}
 	emptyDisk := placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{0: {"/a"}}}
@@ -92,7 +92,7 @@ func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t 
 	}
 }
 
-func TestPartitionListedAsSkippedIsNotReportedIfTheEditedPlanMovesIt(t *testing.T) {
+func TestPartitionDoesNotCountAsSkippedIfTheEditedPlanMovesIt(t *testing.T) {
 	p := afterEdit(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, func(p *proposal.Proposal) {
 		p.LeftOut = []placement.LeftOut{{Topic: "t", Partition: 0, Why: "no broker had room"}}
 	})
