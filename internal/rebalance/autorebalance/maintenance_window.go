@@ -33,7 +33,7 @@ func (d *decider) balanceInMaintenanceWindow() {
 	case opensAt.After(now):
 		d.MovingFor = reasonAwaitsWindow
 		d.RequeueAfter = opensAt.Sub(now)
-		d.Moving = "The disks are uneven: waiting for the next of spec.maintenanceTimeWindows, at " + opensAt.UTC().Format(time.RFC3339)
+		d.Moving = "The disks are uneven: waiting for the next window in spec.maintenanceTimeWindows, at " + opensAt.UTC().Format(time.RFC3339)
 	default:
 		d.createRebalance(Operation{Mode: apiv1.ModeImbalance})
 	}

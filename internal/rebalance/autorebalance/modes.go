@@ -355,8 +355,8 @@ func (d *decider) handleMissingReconciler(rebalances ...*apiv1.KafkaRebalance) {
 		return
 	}
 	d.Warning = Warning{ReasonNobodyMoves,
-		fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
-			"Add it to controllers in the chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
+		fmt.Sprintf("%s cannot be %s: Sluice runs without its \"rebalance\" controller, which moves replicas. "+
+			"Add it to the list \"controllers\" in the Helm chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
 			describeBrokers(brokers), modeVerbPastTense(mode), apiv1.AnnotationAutoRebalance,
 			words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+mode, JoinIDs(brokers)))}
 }

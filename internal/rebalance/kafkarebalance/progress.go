@@ -61,7 +61,7 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: statusProgress}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if p.Stalled > 0 {
-		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
+		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has made no progress for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
 	}
 	return report, data
 }
@@ -166,7 +166,7 @@ func ReportOf(result moves.Result, retryHint string) (report Report, data map[st
 	case verdict.Answer == goal.NotMet:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalNotMet
-		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s",
+		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or another tool is reassigning or creating partitions%s",
 			result.Plans, verdict.Why, describeSkipped(p), retryHint)
 	default:
 		report, data = Ended(p, apiv1.RebalanceNotReady)

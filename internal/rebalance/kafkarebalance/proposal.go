@@ -56,7 +56,7 @@ func Summary(p *proposal.Proposal, throttle int64) Report {
 	drawbacks := p.Warnings()
 	if leftovers := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !leftovers.None() {
 		drawbacks = append(drawbacks,
-			fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &leftovers))
+			fmt.Sprintf("Another rebalance has set throttles that this one will not remove: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &leftovers))
 	}
 	report.Warn(reasonDrawbacks, drawbacks...)
 	switch {

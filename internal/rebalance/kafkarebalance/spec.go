@@ -216,7 +216,7 @@ func ignoredFieldWarnings(r *apiv1.KafkaRebalance, s Session) map[string]string 
 	}
 	why := fmt.Sprintf("Cruise Control does not support it in mode %.20s", specMode(r))
 	if builtin {
-		why = "Sluice moves the replicas of this cluster and not Cruise Control"
+		why = "this cluster is rebalanced by Sluice itself, without Cruise Control"
 	}
 	return map[string]string{reasonIgnoredFields: fmt.Sprintf("%s: ignored, because %s; remove it", strings.Join(names, ", "), why)}
 }

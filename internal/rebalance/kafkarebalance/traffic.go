@@ -65,7 +65,7 @@ func LeadersOnly(r *apiv1.KafkaRebalance, usesCruiseControl bool) (bool, error) 
 	case specMode(r) != apiv1.ModeFull: // the user has to remove either the annotation or the field spec.mode
 		return false, fmt.Errorf("works only in mode full; remove the annotation, or spec.mode: %.20s", specMode(r))
 	case hasRelieveAnnotation:
-		return false, fmt.Errorf("other leaders free no disk space; remove this annotation, or %s", apiv1.AnnotationRelieve)
+		return false, fmt.Errorf("changing leaders frees no disk space; remove either this annotation or %s", apiv1.AnnotationRelieve)
 	case usesCruiseControl:
 		return false, errors.New("the Kafka uses Cruise Control, which would copy data; remove this annotation")
 	}

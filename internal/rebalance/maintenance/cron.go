@@ -69,7 +69,7 @@ func parseExpression(text string) (e expression, err error) {
 		month: parseField(month, parts[4], nil), year: parseField(year, parts[6], nil)}
 	switch {
 	case (parts[3] == "?") == (parts[5] == "?"):
-		return e, errors.New("needs one ?; write it for either the day of the month or the day of the week")
+		return e, errors.New(`needs exactly one "?"; write it for either the day of the month or the day of the week`)
 	case parts[5] == "?":
 		e.day = parseField(monthDay, parts[3], parseSpecialMonthDay)
 	case strings.Contains(parts[5], ","):

@@ -118,7 +118,7 @@ func (c *codec) float(f *float64) {
 	}
 	*f = math.Float64frombits(bits)
 	if math.IsNaN(*f) || math.IsInf(*f, 0) {
-		c.fail(errors.New("a share or a rate is not a number"))
+		c.fail(errors.New("it has a floating-point number that is NaN or infinite"))
 	}
 }
 

@@ -26,7 +26,7 @@ func (o *jsonObject) explainError(err error, base int) error {
 		offset := base + int(syntax.ByteOffset)
 		if errors.Is(err, jsontext.ErrDuplicateName) {
 			return o.errorAt(offset, syntax.JSONPointer, words.Quote(syntax.JSONPointer.LastToken())+
-				` is there twice; remove one, or put back the "},{" between two entries`)
+				` is there twice; remove one, or, if two entries were merged by mistake, separate them with "},{"`)
 		}
 		return o.file.syntaxError(offset, errors.Is(err, io.ErrUnexpectedEOF))
 	}

@@ -64,7 +64,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 			words.Count(len(p.Steps), "partition"), words.Size(copied), duration.HumanDuration(p.Duration(rate)), words.Size(rate)))
 	}
 	if repaired := p.countRackRepairs(); repaired > 0 {
-		writeParagraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.",
+		writeParagraph(&out, "", fmt.Sprintf("Replicas of %s currently share a rack. This plan spreads them over more racks.",
 			words.Count(repaired, "partition")))
 	}
 	p.writeUnavailableBrokers(&out)

@@ -91,9 +91,9 @@ func (p *Proposal) fewerRacksWarning() string {
 	rackList += strings.Join(slices.Sorted(maps.Keys(lostRacks)), ", ")
 	remedy := "first add"
 	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == becauseOutOfScope && lostRacks[b.Rack] }) {
-		remedy = "include"
+		remedy = "allow moves to"
 	}
-	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, %s a broker in %s.",
+	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas offline. To prevent that, %s a broker in %s.",
 		words.Count(count, "partition"), firstStep.Topic, firstStep.Partition, len(racks.distinctRacks(firstStep.From)),
 		len(racks.distinctRacks(firstStep.To)), remedy, rackList)
 }
@@ -110,7 +110,7 @@ func (p *Proposal) rackNotConfiguredWarning() string {
 	if len(withoutRack) == 0 || len(p.racks()) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.",
+	return fmt.Sprintf("Other brokers have a rack, but not %s. Replicas on a broker without a rack do not count toward rack awareness. Set broker.rack on all brokers.",
 		words.Brokers(withoutRack, words.All))
 }
 

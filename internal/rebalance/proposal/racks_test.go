@@ -35,9 +35,9 @@ func printed(t *testing.T, p *proposal.Proposal) string {
 
 func TestPrintedPlanBeginsWithAWarningIfRackAwarenessIsAtRisk(t *testing.T) {
 	const (
-		lost = "This plan leaves 6 partitions in fewer racks: orders-0 goes from 3 to 2. The failure of one rack then takes more of their replicas. " +
+		lost = "This plan leaves 6 partitions in fewer racks: orders-0 goes from 3 to 2. The failure of one rack then takes more of their replicas offline. " +
 			"To prevent that, first add a broker in rack c."
-		missing = "Other brokers have a rack, but not broker 4. A replica there does not count as one in another rack. Set broker.rack on all brokers."
+		missing = "Other brokers have a rack, but not broker 4. Replicas on a broker without a rack do not count toward rack awareness. Set broker.rack on all brokers."
 	)
 	remove := func(ids ...int32) placement.Operation {
 		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
@@ -88,7 +88,7 @@ func TestPrintedPlanSaysHowManyPartitionsItSpreadsOverMoreRacks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := printed(t, made), "Replicas of 6 partitions share a rack, and are spread over more racks."; !strings.Contains(got, want) {
+	if got, want := printed(t, made), "Replicas of 6 partitions currently share a rack. This plan spreads them over more racks."; !strings.Contains(got, want) {
 		t.Errorf("%q is not in: %s", want, got)
 	}
 }

@@ -76,7 +76,8 @@ func (p *PartitionSnapshot) explainUnsafeCancel() string {
 		return "all of its replicas are being added, so its reassignment cannot be canceled"
 	case len(addedInSync) > 0 && len(originalOutOfSync) > 0:
 		return fmt.Sprintf("canceling its reassignment would delete the in-sync replica on broker %d while the replica on broker %d is not in sync; "+
-			"let broker %[2]d catch up, or, if it is lost, remove it too, with min.insync.replicas no higher than the number of previous replicas that are left",
+			"let broker %[2]d catch up; if that broker is lost, add it to the brokers to remove, "+
+			"and make sure that enough replicas from before the reassignment remain to meet min.insync.replicas",
 			addedInSync[0], originalOutOfSync[0])
 	}
 	return ""

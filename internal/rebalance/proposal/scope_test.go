@@ -28,7 +28,7 @@ func TestPrintedPlanShowsTopicFiltersAndExcludedBrokers(t *testing.T) {
 	}
 	for _, want := range []string{
 		`move all replicas off broker 0; only topics t|\x1b; not topic u; not to broker 2`,
-		"2 a 0% 0 0 excluded", "in fewer racks: t-0 goes from 2 to 1", "To prevent that, include a broker in rack a.",
+		"2 a 0% 0 0 excluded", "in fewer racks: t-0 goes from 2 to 1", "To prevent that, allow moves to a broker in rack a.",
 	} {
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("%q is missing in\n%s", want, &out)

@@ -199,7 +199,7 @@ func (b *BrokerSnapshot) describeProblem() string {
 		case b.dirIndex(d.Path) != i:
 			return fmt.Sprintf("log directory %s is there twice; remove one of them", words.Quote(d.Path))
 		case d.Total < -1 || d.Usable < -1:
-			return fmt.Sprintf("log directory %s has a negative size; write bytes, or -1 if they are not known", words.Quote(d.Path))
+			return fmt.Sprintf("log directory %s has a negative size; give the size in bytes, or -1 if it is not known", words.Quote(d.Path))
 		case d.Total >= 0 && d.Usable > d.Total:
 			return fmt.Sprintf(`log directory %s has more "usable" bytes (%d) than its "total" (%d)`, words.Quote(d.Path), d.Usable, d.Total)
 		}

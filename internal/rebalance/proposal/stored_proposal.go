@@ -90,7 +90,7 @@ func decode(data []byte) (*Proposal, error) {
 	case len(data) == 0:
 		return nil, errors.New("it is empty")
 	case len(data) > maxEncodedBytes:
-		return nil, fmt.Errorf("it has %d bytes, and %d are the most", len(data), maxEncodedBytes)
+		return nil, fmt.Errorf("it has %d bytes, and the limit is %d", len(data), maxEncodedBytes)
 	case data[0] < plainFormat || data[0] > trafficFormat:
 		return nil, fmt.Errorf("it has format %d, but this version of Sluice supports up to %d; create it again", data[0], trafficFormat)
 	}
@@ -237,7 +237,7 @@ func (p *Proposal) checkSteps() error {
 			return fmt.Errorf("partition %s-%d is out of order", s.Topic, s.Partition)
 		}
 		if s.Topic == "" || s.Partition < 0 || s.Bytes < 0 || !isValidAssignment(s.From) || !isValidAssignment(s.To) {
-			return fmt.Errorf("the step of partition %s-%d contradicts itself", s.Topic, s.Partition)
+			return fmt.Errorf("the step of partition %s-%d has an invalid topic, partition number, size or list of replicas", s.Topic, s.Partition)
 		}
 	}
 	return nil

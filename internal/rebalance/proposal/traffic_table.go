@@ -56,7 +56,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	}
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed == becauseBrokerIsDown && b.Before.Replicas > 0 {
-			writeParagraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
+			writeParagraph(out, "", fmt.Sprintf("Broker %d is down: the table shows the traffic that its replicas would receive as followers.", b.ID))
 		}
 	}
 	for _, spot := range p.Traffic.BlindSpots {
@@ -126,19 +126,19 @@ func (p *Proposal) unevenTrafficWarning() string {
 func (p *Proposal) explainUnevenTraffic(s trafficSpread) string {
 	switch op := p.Operation; {
 	case len(p.Traffic.Hot) > 0 && s.peakToMean() <= maxTrafficRatio*p.Traffic.Hot[0].Times:
-		return "The busiest partition allows little better."
+		return "The busiest partition alone causes most of that, so no plan can be much more even."
 	case !op.Scope.IsZero() || len(op.ExcludedTopics) > 0:
-		return "A full rebalance with traffic, of all topics and brokers, may do better."
+		return "A full rebalance of all topics and brokers that also balances traffic may do better."
 	case len(p.LeftOut) > 0:
 		return "Some partitions cannot be changed at the moment."
 	case p.everyBrokerHasAllTraffic():
-		return "Every broker has all busy partitions, so no copy can help: there are too few of them, or they are too unequal."
+		return "Every broker already has a replica of each busy partition, so no copy can help: the busy partitions are too few or too unequal."
 	case op.Mode == placement.Leaders: // changing leaders is not enough, so replicas have to move
 		return "Other leaders do not even that out: only copying replicas would help, in a full rebalance with traffic."
 	case op.Mode == placement.Full:
 		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."
 	}
-	return "A full rebalance with traffic may do better."
+	return "A full rebalance that also balances traffic may do better."
 }
 
 // everyBrokerHasAllTraffic reports whether each broker receives nearly all that producers write.

@@ -182,7 +182,7 @@ func (p *Proposal) checkTraffic() error {
 			before := *kind.field(&p.Brokers[i].Before.Traffic)
 			after := *kind.field(&p.Brokers[i].After.Traffic)
 			if min(before, after) < 0 || max(before, after) > maxEntries*maxRate {
-				return fmt.Errorf(`entry %d of "brokers": no broker has such "traffic"%s`, i+1, planAgainAdvice)
+				return fmt.Errorf(`entry %d of "brokers": "traffic" has a rate that is negative or impossibly high%s`, i+1, planAgainAdvice)
 			}
 		}
 	}
@@ -270,7 +270,7 @@ func (t *Target) describeProblem() string {
 	}
 	for _, id := range slices.Sorted(maps.Keys(t.LogDirs)) {
 		if t.LogDirs[id] == "" || !slices.Contains(t.Replicas, id) {
-			return fmt.Sprintf("the log directory of broker %d is empty, or is not that of a replica", id)
+			return fmt.Sprintf("the log directory for broker %d is an empty string, or that broker is not among the replicas", id)
 		}
 	}
 	return ""

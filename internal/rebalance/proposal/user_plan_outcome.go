@@ -73,7 +73,7 @@ func (c *planCheck) describeLeftover(p *PartitionSnapshot, step *Step, includesT
 		case op.Mode == placement.DemoteBrokers && inOperation && (i == 0 || id == leader):
 			return fmt.Sprintf("broker %d as its leader or preferred leader", id)
 		case op.Mode == placement.RemoveDisks && c.mayEndUpInLogDirs(op.Disks[id], p, step, id):
-			return fmt.Sprintf("its replica on broker %d without another log directory", id)
+			return fmt.Sprintf("a replica on broker %d that may end up in a log directory that has to be emptied", id)
 		}
 	}
 	return ""

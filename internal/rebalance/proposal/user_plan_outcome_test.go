@@ -73,7 +73,7 @@ func TestEditedPlanIsReportedAsIncompleteIfItOmitsNecessaryMoves(t *testing.T) {
 			placement.Operation{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"t"}, Brokers: []int32{2, 3}}},
 			first(1, 2), "t-0: the plan leaves a replica on broker 1",
 		},
-		"a replica stays on the emptied disk":  {emptyDisk, first(2, 0), "t-0: the plan leaves its replica on broker 0 without another log directory"},
+		"a replica stays on the emptied disk":  {emptyDisk, first(2, 0), "t-0: the plan leaves a replica on broker 0 that may end up in a log directory that has to be emptied"},
 		"a demoted broker stays the leader":    {demote, first(0, 2), "t-0: the plan leaves broker 0 as its leader"},
 		"a step of a demotion is deleted":      {demote, func(p *proposal.Proposal) { p.Steps = p.Steps[1:] }, "t-0: it is not in the reviewed plan"},
 		"an added broker gets almost nothing":  {placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{3}}, keepOne, "Broker 3: it ends with 1 of the"},

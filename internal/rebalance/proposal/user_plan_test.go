@@ -67,7 +67,7 @@ func TestMalformedPlanOrReassignmentFileIsRefusedWithTheCause(t *testing.T) {
 		{second(`{"partition":1,"replicas":[1]}`), `"topic" is missing`},
 		{second(`{"topic":"b","partition":1,"replicas":[1],"log_dirs":[]}`), `entry 2 (b-1): "replicas" has 1 items and "log_dirs" has 0`},
 		{second(`{"topic":"b","partition":1,"replicas":[1],"log_dirs":[null]}`), `entry 2 of "partitions": "log_dirs" contains null`},
-		{second(`{"topic":"b","partition":1,"replicas":[1],"log_dirs":[""]}`), "entry 2 (b-1): the log directory of broker 1 is empty"},
+		{second(`{"topic":"b","partition":1,"replicas":[1],"log_dirs":[""]}`), "entry 2 (b-1): the log directory for broker 1 is an empty string"},
 		{second(`{"topic":"b","partition":1,"replicas":[1],"logdirs":["/a"]}`), `entry 2 of "partitions": unknown field "logdirs"`},
 		{second(`{"topic":"b","partition":1,"replicas":["1"]}`), `entry 2 of "partitions": "replicas" has a string where a whole number`},
 		{second(`{"topic":"b","partition":4294967297,"replicas":[1]}`), `"partition" has 4294967297 where a whole number of up to 32 bits belongs`},
