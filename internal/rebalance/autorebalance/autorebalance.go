@@ -183,7 +183,7 @@ type Attempts struct {
 	failures        int
 	failedOperation Operation
 	failureMessage  string
-	// backoffEndsAt is when the next attempt is due. retriedAt is when that attempt started, or zero if it has not.
+	// backoffEndsAt is the earliest time for the next attempt.
 	backoffEndsAt time.Time
 	// attemptStartedAt is when a KafkaRebalance was last created or refreshed. A failure resets it to zero.
 	attemptStartedAt time.Time

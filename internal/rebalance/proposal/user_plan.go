@@ -56,8 +56,8 @@ const (
 	proposedHeading = "Proposed partition reassignment configuration"
 )
 
-// planRules says which keys a plan file must have, and where it may have null. A top-level key that is not among the known
-// keys may have any content.
+// planRules says which keys a plan file must have, and where it may have null. Null is also allowed below a top-level key
+// that is not one of the known keys.
 var planRules = &jsonRules{
 	required: map[string][]string{
 		".partitions[]": {"topic", "partition", "replicas"},
