@@ -78,7 +78,7 @@ func TestFullRebalanceOfRealClusterSnapshotsEvensOutTrafficOrSaysWhyNot(t *testi
 			return strings.Contains(text, "Warning: Disks end up uneven")
 		},
 		"broker-down": func(_ *proposal.Proposal, text string) bool {
-			return strings.Contains(text, "Broker 2 is down: its replicas count")
+			return strings.Contains(text, "Broker 2 is down: the table shows")
 		},
 	} {
 		data, err := os.ReadFile("testdata/traffic-" + name + ".jsonl")

@@ -100,7 +100,7 @@ func TestMalformedPlanOrReassignmentFileIsRefusedWithTheCause(t *testing.T) {
 		{`{"clusterID":"c","brokers":[]}`, "it is a snapshot; give it with --from-snapshot"},
 		{`{"type":"plan","plan":{}}`, "it is the output of -o jsonl"},
 		{`{"clusterID":"c","steps":[],"operation":{"mode":"full"},"later":1}`, `unknown field "later"`},
-		{step(`"partition":0,"from":[3],"to":[1],"logDirs":{"2":"/a"}`), "entry 1 (a-0): the log directory of broker 2"},
+		{step(`"partition":0,"from":[3],"to":[1],"logDirs":{"2":"/a"}`), "entry 1 (a-0): the log directory for broker 2"},
 	} {
 		if _, err := proposal.ReadGiven(strings.NewReader(c[0])); err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.150q: got %v, want %q", c[0], err, c[1])
