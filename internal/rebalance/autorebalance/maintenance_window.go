@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/maintenance"
 )
 
-// In the auto-rebalance mode imbalance, Sluice evens out the disk usage of the brokers. Such a rebalance may start only during
-// one of the Kafka's spec.maintenanceTimeWindows.
+// If the auto-rebalance mode "imbalance" is enabled, Sluice evens out the disk usage of the brokers. Such a rebalance may start
+// only during one of the Kafka's spec.maintenanceTimeWindows.
 
 const (
 	// reasonAwaitsWindow is the reason of the Kafka's Rebalancing condition until the next window opens.
@@ -33,7 +33,7 @@ func (d *decider) balanceInMaintenanceWindow() {
 	case opensAt.After(now):
 		d.MovingFor = reasonAwaitsWindow
 		d.RequeueAfter = opensAt.Sub(now)
-		d.Moving = "The disks are uneven: waiting for the next of spec.maintenanceTimeWindows, at " + opensAt.UTC().Format(time.RFC3339)
+		d.Moving = "The disks are uneven: waiting for the next window in spec.maintenanceTimeWindows, at " + opensAt.UTC().Format(time.RFC3339)
 	default:
 		d.createRebalance(Operation{Mode: apiv1.ModeImbalance})
 	}

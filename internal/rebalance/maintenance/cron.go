@@ -46,8 +46,8 @@ func (e expression) firstMatch(t, until time.Time) (time.Time, bool) {
 	return t, false
 }
 
-// parseExpression parses the fields second, minute, hour, day of the month, month, day of the week, and an optional year. An
-// error is worded to follow the quoted expression in a message.
+// parseExpression parses the fields second, minute, hour, day of the month, month, day of the week, and an optional year. Its
+// errors have no subject, because the caller puts the expression in front, as in: "* *" needs six or seven fields.
 func parseExpression(text string) (e expression, err error) {
 	if len(text) > maxExpressionLength {
 		return e, fmt.Errorf("is too long; write %d bytes at most", maxExpressionLength)
@@ -69,7 +69,7 @@ func parseExpression(text string) (e expression, err error) {
 		month: parseField(month, parts[4], nil), year: parseField(year, parts[6], nil)}
 	switch {
 	case (parts[3] == "?") == (parts[5] == "?"):
-		return e, errors.New("needs one ?; write it for either the day of the month or the day of the week")
+		return e, errors.New(`needs exactly one "?"; write it for either the day of the month or the day of the week`)
 	case parts[5] == "?":
 		e.day = parseField(monthDay, parts[3], parseSpecialMonthDay)
 	case strings.Contains(parts[5], ","):

@@ -39,7 +39,7 @@ func (s *Snapshot) Write(w io.Writer) error {
 
 // Bounds of a snapshot file.
 const (
-	// maxSnapshotBytes is enough for a million partitions in UTF-16.
+	// maxSnapshotBytes is enough for a million partitions, even if Windows has saved the file as UTF-16, which doubles its size.
 	maxSnapshotBytes      = 512 << 20
 	maxSnapshotPartitions = 2_000_000
 	maxSnapshotBrokers    = 10_000
@@ -78,6 +78,7 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 		return nil, err
 	}
 	s := &f.header.Snapshot
+	// Without a partition count, lost lines may have gone unnoticed. Callers can warn of that.
 	s.Counted = f.header.PartitionCount != nil
 	slices.SortFunc(s.Brokers, func(a, b BrokerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int { return comparePartitions(&a, &b) })
@@ -198,7 +199,7 @@ func (b *BrokerSnapshot) describeProblem() string {
 		case b.dirIndex(d.Path) != i:
 			return fmt.Sprintf("log directory %s is there twice; remove one of them", words.Quote(d.Path))
 		case d.Total < -1 || d.Usable < -1:
-			return fmt.Sprintf("log directory %s has a negative size; write bytes, or -1 if they are not known", words.Quote(d.Path))
+			return fmt.Sprintf("log directory %s has a negative size; give the size in bytes, or -1 if it is not known", words.Quote(d.Path))
 		case d.Total >= 0 && d.Usable > d.Total:
 			return fmt.Sprintf(`log directory %s has more "usable" bytes (%d) than its "total" (%d)`, words.Quote(d.Path), d.Usable, d.Total)
 		}

@@ -49,7 +49,7 @@ func afterEdit(t *testing.T, op placement.Operation, edit func(*proposal.Proposa
 	return p
 }
 
-func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t *testing.T) {
+func TestEditedPlanIsReportedAsIncompleteIfItOmitsNecessaryMoves(t *testing.T) {
 	remove := placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}
 	demote := placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{0}}
 	emptyDisk := placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{0: {"/a"}}}
@@ -73,7 +73,7 @@ func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t 
 			placement.Operation{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"t"}, Brokers: []int32{2, 3}}},
 			first(1, 2), "t-0: the plan leaves a replica on broker 1",
 		},
-		"a replica stays on the emptied disk":  {emptyDisk, first(2, 0), "t-0: the plan leaves its replica on broker 0 without another log directory"},
+		"a replica stays on the emptied disk":  {emptyDisk, first(2, 0), "t-0: the plan leaves a replica on broker 0 that may end up in a log directory that has to be emptied"},
 		"a demoted broker stays the leader":    {demote, first(0, 2), "t-0: the plan leaves broker 0 as its leader"},
 		"a step of a demotion is deleted":      {demote, func(p *proposal.Proposal) { p.Steps = p.Steps[1:] }, "t-0: it is not in the reviewed plan"},
 		"an added broker gets almost nothing":  {placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{3}}, keepOne, "Broker 3: it ends with 1 of the"},
@@ -92,7 +92,7 @@ func TestHandEditedPlanThatNoLongerAchievesItsOperationIsReportedAsIncomplete(t 
 	}
 }
 
-func TestPartitionListedAsSkippedIsNotReportedIfTheEditedPlanMovesIt(t *testing.T) {
+func TestPartitionDoesNotCountAsSkippedIfTheEditedPlanMovesIt(t *testing.T) {
 	p := afterEdit(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, func(p *proposal.Proposal) {
 		p.LeftOut = []placement.LeftOut{{Topic: "t", Partition: 0, Why: "no broker had room"}}
 	})
