@@ -17,6 +17,7 @@ import (
 )
 
 // input is what the rules of this package read. entries are the object's annotations and labels that are meant for Sluice.
+// Each entry points to its setting, which is the key's row in the table in table.go, or nil for an unknown key.
 type input struct {
 	kind   string
 	object metav1.Object
@@ -36,6 +37,7 @@ func AddWarnings(result rule.Result, object, old metav1.Object, related *rule.Re
 		return result
 	}
 	isUpdate := old != nil && !reflect.ValueOf(old).IsNil()
+	// Run the rules, and keep only the warnings that the old object did not already have.
 	found := rule.Changes(object, old, isUpdate, func(o, _ metav1.Object) []rule.Finding {
 		in := input{kind: kind, object: o, kafka: related.Kafka, related: related, entries: entriesOf(kind, o)}
 		if k, isKafka := o.(*apiv1.Kafka); isKafka {
@@ -78,12 +80,12 @@ func warnForEachEntry(check func(input, entry) string) func(input) []rule.Findin
 	return func(in input) (found []rule.Finding) {
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
-				// The value of a misspelled key may contain a password, so the finding shows only "given". The real value goes
+				// The value of a misspelled key may contain a password, so the finding does not show it. The real value goes
 				// into Element, which is never shown and only serves to notice that an update has changed the value.
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.Element = f.Path.String() + "=" + e.value
 				if e.value != "" { // an empty value counts as not given: it may be the null with which a patch removes a key
-					f.Value = "given"
+					f.Value = rule.FieldIsSet
 				}
 				found = append(found, f)
 			}
@@ -173,6 +175,7 @@ func checkWithoutEffect(in input, e entry) string {
 	return e.setting.explainNoEffect(in, e.value)
 }
 
+// unknownValueRule checks boolean annotations. A few of them accept only "true", and are turned off by removing them.
 var unknownValueRule = rule.Rule[input]{
 	Name:    "annotation-value",
 	Summary: "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
@@ -187,7 +190,7 @@ func checkValue(in input, e entry) string {
 		return ""
 	}
 	// Strimzi ignores the case of its annotations' values (booleanAnnotation in its Annotations.java), but Sluice does not. So
-	// a value such as "True" is valid unless Sluice runs the cluster.
+	// a value such as "True" is valid unless Sluice runs the cluster (HandedOver).
 	if strings.HasPrefix(e.key, strimziDomain) && !in.kafka.HandedOver() &&
 		slices.Contains(e.setting.allowedValues, strings.ToLower(e.value)) {
 		return ""

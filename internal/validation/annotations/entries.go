@@ -68,10 +68,10 @@ func entriesOf(kind string, object metav1.Object) []entry {
 		for _, name := range fieldNames(templates) {
 			template := templates.Get(name)
 			for _, place := range []string{"annotations", "labels"} {
-				keys := template.Get("metadata." + place)
-				for _, key := range keys.Keys() {
+				valuesByKey := template.Get("metadata." + place)
+				for _, key := range valuesByKey.Keys() {
 					add(entry{isLabel: place == "labels", templatePath: template.Path, inPVCTemplate: name == "persistentVolumeClaim"},
-						key, keys.Key(key).Text())
+						key, valuesByKey.Key(key).Text())
 				}
 			}
 		}
@@ -98,7 +98,7 @@ func templatesOf(kind string, object metav1.Object) []untyped.Value {
 	case *apiv1.KafkaNodePool:
 		raw, _ = json.Marshal(&apiv1.KafkaNodePoolSpec{Template: withoutVolumes(o.Spec.Template)})
 	case *apiv1.KafkaConnect:
-		raw = []byte(o.Spec.Written)
+		raw = []byte(o.Spec.Written) // Written is the raw JSON of the spec, as the user wrote it
 	case *apiv1.KafkaMirrorMaker2:
 		raw = []byte(o.Spec.Written)
 	case *untyped.Object:

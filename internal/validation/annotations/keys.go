@@ -98,6 +98,7 @@ func (s *setting) describe() string {
 // describeKinds says, for a message, on which resources the setting belongs, as in "a Kafka".
 func (s *setting) describeKinds() string {
 	if len(s.kinds) == len(allKinds) {
+		// Every kind has this setting, so it can be misplaced only within the resource, for example in a pod template.
 		return "the resource itself"
 	}
 	return "a " + words.OneOf(s.kinds)

@@ -97,7 +97,7 @@ func warningsAbout(t *testing.T, c settings.Case) (own, others []string) {
 	return own, others
 }
 
-func TestEverySupportedAnnotationGetsAWarningExactlyWhereItHasNoEffect(t *testing.T) {
+func TestAnnotationGetsAWarningIfAndOnlyIfItHasNoEffect(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		for _, kind := range checkedKinds {
@@ -151,7 +151,7 @@ func TestSupportedAnnotationsMisplacedInLabelsOrPodTemplatesAreReported(t *testi
 	}
 }
 
-func TestDeletionAnnotationsChangeWhetherADeleteRequestIsRefused(t *testing.T) {
+func TestDeletionPolicyDecidesWhetherADeletionIsRefused(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ObjectIsDeleted, func(t *testing.T, c settings.Case) string {
 		k := kafkaOf(t, c)
@@ -213,7 +213,7 @@ func keysOfSettings() sets.Set[string] {
 	return keys
 }
 
-func TestEveryUserAnnotationIsDocumentedAndTested(t *testing.T) {
+func TestEveryAnnotationThatUsersCanSetIsDocumentedAndTested(t *testing.T) {
 	t.Parallel()
 	tried, bySluice := keysOfSettings(), documented(t, "Annotations that Sluice sets")
 	if differing := tried.SymmetricDifference(documented(t, "Annotations that you set")); len(differing) > 0 {
@@ -237,7 +237,7 @@ func TestEveryUserAnnotationIsDocumentedAndTested(t *testing.T) {
 }
 
 // A scene that no test runs would count as an effect although nothing verifies that effect.
-func TestEveryEffectListedInTheAnnotationTestTableIsTested(t *testing.T) {
+func TestEveryDeclaredEffectOfAnAnnotationHasATest(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		for _, e := range s.Effects {
@@ -249,7 +249,7 @@ func TestEveryEffectListedInTheAnnotationTestTableIsTested(t *testing.T) {
 	}
 }
 
-func TestAnnotationsAndLabelsThatAnySluiceReleaseWritesGetNoWarning(t *testing.T) {
+func TestAnnotationGetsNoWarningIfSluiceItselfWroteIt(t *testing.T) {
 	t.Parallel()
 	keys := documented(t, "Annotations that Sluice sets").Union(documented(t, "Labels"))
 	for _, names := range glob(t, ".release/surface/*/names.txt") {

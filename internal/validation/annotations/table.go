@@ -16,6 +16,9 @@ import (
 
 // This file has the table of all annotations and labels that users set for Sluice, followed by the functions that the table
 // refers to. Each of those functions warns if an annotation has no effect in the object's cluster.
+//
+// Kafka.HandedOver reports that Sluice runs the cluster instead of Strimzi, and Kafka.TopicsHandedOver that Sluice manages the
+// cluster's topics. docs/reference/annotations.md describes what each key does.
 
 // setting is an annotation or a label that users set.
 type setting struct {
@@ -53,7 +56,7 @@ var (
 // running a cluster, and require that the key has an effect or causes a warning.
 var settings = []setting{
 	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
-	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, explainNoEffect: warnIfTopicOperatorIsFixed},
+	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, explainNoEffect: warnIfTopicOperatorCannotBeChosen},
 	{key: apiv1.AnnotationSluiceRebalance, kinds: onKafka, explainNoEffect: warnIfSluiceRunsKafka(
 		"Sluice runs this Kafka: remove it, and choose the moves with " + apiv1.AnnotationAutoRebalance)},
 	{key: apiv1.AnnotationAutoRebalance, kinds: onKafka, explainNoEffect: warnIfAutoRebalanceCannotRun},
@@ -67,9 +70,9 @@ var settings = []setting{
 	{key: apiv1.AnnotationEncryption, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka},
 	{key: apiv1.AnnotationExternalAccess, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
 	{key: apiv1.AnnotationBrokerMetrics, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
-	{key: apiv1.AnnotationClusterIssuer, kinds: onKafka, explainNoEffect: warnUnlessIssuerChanges(apiv1.AnnotationClusterIssuer,
+	{key: apiv1.AnnotationClusterIssuer, kinds: onKafka, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuer,
 		"spec.clusterCa names the issuer: remove one of the two")},
-	{key: apiv1.AnnotationClusterIssuerCA, kinds: onKafka, explainNoEffect: warnUnlessIssuerChanges(apiv1.AnnotationClusterIssuerCA,
+	{key: apiv1.AnnotationClusterIssuerCA, kinds: onKafka, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuerCA,
 		"there is no issuer, or spec.clusterCa names its CA: remove it, or add "+apiv1.AnnotationClusterIssuer)},
 	{key: apiv1.AnnotationSkipScaleDownCheck, kinds: onKafka, allowedValues: rule.TrueOrFalse},
 	// The rules in package kafka warn if the following annotations have no effect in a cluster.
@@ -89,6 +92,7 @@ var settings = []setting{
 	{key: apiv1.AnnotationRebalance, kinds: onRebalance},
 	{key: apiv1.AnnotationRebalanceAutoApproval, kinds: onRebalance, allowedValues: rule.TrueOrFalse},
 	{key: apiv1.AnnotationRebalanceTemplate, kinds: onRebalance, allowedValues: rule.TrueOrFalse},
+	// AnnotationBalance sets the acceptable skew of disk usage, and AnnotationRelieve a disk usage to bring all disks below.
 	{key: apiv1.AnnotationBalance, kinds: onRebalance, explainNoEffect: warnIfStrimziRunsRebalance},
 	{key: apiv1.AnnotationRelieve, kinds: onRebalance, explainNoEffect: warnIfTemplateOrStrimziRebalance},
 	{key: apiv1.AnnotationLeadersOnly, kinds: onRebalance, explainNoEffect: warnIfTemplateOrStrimziRebalance},
@@ -98,10 +102,12 @@ var settings = []setting{
 		explainNoEffect: warnIfStrimziIgnoresRetain},
 	{key: apiv1.AnnotationPauseReconciliation, kinds: allKinds, explainNoEffect: warnIfPoolIsPaused},
 	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: onKindsWithVolumes},
+	// AnnotationRollVolumes lets Sluice restart pods when their per-node volumes change.
 	{key: apiv1.AnnotationRollVolumes, kinds: onKindsWithVolumes, allowedValues: rule.TrueOrFalse,
 		explainNoEffect: warnIfSluiceRunsKafka("Sluice runs this Kafka, and always restarts a node whose volumes change: remove it")},
 	{key: apiv1.AnnotationDeletePodAndPVC, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationManualRollingUpdate, kinds: []string{kindPod}},
+	// AnnotationStart keeps the Kafka process in a pod from starting, or lets a controller start without a metadata log.
 	{key: apiv1.AnnotationStart, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationOnUnreachable, kinds: []string{kindNamespace}},
 	{key: apiv1.LabelAdmission, kinds: []string{kindNamespace}, isLabel: true},
@@ -147,9 +153,10 @@ func warnIfSluiceRunsKafka(why string) func(input, string) string {
 	return func(in input, _ string) string { return noEffectIf(in.kafka.HandedOver(), why) }
 }
 
-// warnIfTopicOperatorIsFixed warns if the annotation sluice.dev/topics cannot change who manages the topics. Sluice always
-// manages them in a cluster that it runs (Kafka.HandedOver), and never while Strimzi's Topic Operator is enabled.
-func warnIfTopicOperatorIsFixed(in input, value string) string {
+// warnIfTopicOperatorCannotBeChosen warns if the annotation sluice.dev/topics cannot change who manages the topics. Sluice
+// always manages them in a cluster that it runs, and never while Strimzi's Topic Operator is enabled. AssumedOperator infers
+// from the Kafka resource which operator manages the topics.
+func warnIfTopicOperatorCannotBeChosen(in input, value string) string {
 	if in.kafka.HandedOver() {
 		return noEffectIf(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
 	}
@@ -166,7 +173,7 @@ func warnUnlessSluiceMovesReplicas(in input, _ string) string {
 	return noEffectIf(policy.Owner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+removeOrEnableRebalance)
 }
 
-// warnIfAutoRebalanceCannotRun warns if Sluice does not move the cluster's replicas, or if the mode imbalance is enabled in a
+// warnIfAutoRebalanceCannotRun warns if Sluice does not move the cluster's replicas, or if the mode "imbalance" is enabled in a
 // cluster that Strimzi runs.
 func warnIfAutoRebalanceCannotRun(in input, value string) string {
 	why := warnUnlessSluiceMovesReplicas(in, value)
@@ -195,9 +202,9 @@ func warnUnlessSluiceManagesTopics(in input, _ string) string {
 		"it decides only who changes replication factors, and Sluice does not manage the topics: "+removeOrEnableTopics)
 }
 
-// warnUnlessIssuerChanges returns a check that warns if the cluster would use the same cert-manager issuer without the
+// warnUnlessKeyAffectsIssuer returns a check that warns if the cluster would use the same cert-manager issuer without the
 // annotation named key.
-func warnUnlessIssuerChanges(key, why string) func(input, string) string {
+func warnUnlessKeyAffectsIssuer(key, why string) func(input, string) string {
 	return func(in input, value string) string {
 		if !in.kafka.HandedOver() {
 			return warnUnlessSluiceRunsKafka(in, value)

@@ -35,6 +35,8 @@ func checkAuthorization(in input) []rule.Finding {
 	switch {
 	case in.cannotGetCertificates():
 		f.Severity = rule.Refuse
+		// For example: "needs certificates, but cert-manager is not installed: install it, or remove
+		// spec.kafka.authorization".
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificates)
 	case in.kafka.Annotations[apiv1.AnnotationEncryption] == "false":
 		// Without encryption the nodes have no certificates, which authorization needs. Setting this annotation would therefore
@@ -112,7 +114,7 @@ func checkListenerAnonymous(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !isSet(l.Authentication) {
 			found = append(found, rule.Finding{
-				Path: listenersPath().Index(i), Element: l.Name, Value: "given",
+				Path: listenersPath().Index(i), Element: l.Name, Value: rule.FieldIsSet,
 				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + brokerconfig.Anonymous,
 			})
 		}

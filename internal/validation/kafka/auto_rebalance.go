@@ -33,7 +33,8 @@ func checkAutoRebalanceMode(in input) []rule.Finding {
 	firstIndexByMode := map[string]int{}
 	for i, a := range autoRebalances(in.kafka) {
 		path := autoRebalancePath().Index(i).Child("mode")
-		found = append(found, rule.CheckSupported(path, a.Mode, a.Mode, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeImbalance)...)
+		itemName := a.Mode // the items of this list have no name, so the mode identifies them
+		found = append(found, rule.CheckSupported(path, itemName, a.Mode, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeImbalance)...)
 		first, dup := firstIndexByMode[a.Mode]
 		switch {
 		case a.Mode == "":

@@ -61,16 +61,17 @@ func checkCertificateRenewal(in input) []rule.Finding {
 	return found
 }
 
-var ownCARule = rule.Rule[input]{
+var userProvidedCARule = rule.Rule[input]{
 	Name: "kafka-own-ca",
 	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../certificates.md#your-own-ca) yourself. You do not " +
 		"need this setting to use cert-manager.",
 	Clusters: rule.OfSluice,
-	Check:    checkOwnCA,
+	Check:    checkUserProvidedCA,
 }
 
-// checkOwnCA tells the user which Secrets to create for a user-provided CA in a cluster that Sluice runs (HandedOver).
-func checkOwnCA(in input) []rule.Finding {
+// checkUserProvidedCA tells the user which Secrets to create for a user-provided CA. It applies if Sluice runs the cluster instead of
+// Strimzi, which Kafka.HandedOver reports. The alternative is to name a cert-manager issuer in an annotation.
+func checkUserProvidedCA(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, section := range []struct {
 		name, secrets, advice string

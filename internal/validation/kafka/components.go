@@ -61,7 +61,7 @@ func checkListenerLabels(l listener) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, a := range l.addressEntries() {
-		found = append(found, component.CheckMerged(a.path, a.options)...)
+		found = append(found, component.CheckMerged(a.path, a.fields)...)
 	}
 	return found
 }

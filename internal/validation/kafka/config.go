@@ -33,9 +33,9 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 func userConfigsOf(kafka *apiv1.Kafka) []userConfig {
 	config := kafka.Spec.Kafka.Config
 	list := make([]userConfig, 0, len(config))
-	owned := brokerconfig.OwnedIn(kafka)
+	reserved := brokerconfig.OwnedIn(kafka)
 	for _, key := range kafkaoption.Keys(config) {
-		if owned.Prefix(key) != "" {
+		if reserved.Prefix(key) != "" {
 			continue
 		}
 		o := userConfig{key: key, name: brokerconfig.OptionName(key)}

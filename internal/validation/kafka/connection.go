@@ -10,17 +10,18 @@ import (
 )
 
 // Sluice connects to a Kafka as an admin client to manage its topics and move its replicas. The rules in this file warn if
-// Sluice would find no listener or no credentials for that connection.
+// Sluice would find no listener or no credentials for that connection. Despite their names, the annotations
+// sluice.dev/topics-listener and sluice.dev/topics-credentials apply to moving replicas as well.
 
-var topicsListenerRule = rule.Rule[input]{
+var adminListenerRule = rule.Rule[input]{
 	Name: "kafka-topics-listener",
 	Summary: "The Kafka has no [listener that Sluice can use](../../guides/credentials.md#which-listener-is-used), or lacks the listener that " +
 		"`sluice.dev/topics-listener` names.",
-	Check: checkTopicsListener,
+	Check: checkAdminListener,
 }
 
-// checkTopicsListener warns if Sluice has to connect to the Kafka, but finds no listener that it can use.
-func checkTopicsListener(in input) []rule.Finding {
+// checkAdminListener warns if Sluice has to connect to the Kafka, but finds no listener that it can use.
+func checkAdminListener(in input) []rule.Finding {
 	var annotations []string
 	switch a := in.kafka.Annotations; {
 	case a[apiv1.AnnotationTopicsListener] != "":
@@ -28,30 +29,30 @@ func checkTopicsListener(in input) []rule.Finding {
 	case in.kafka.HandedOver() && a[apiv1.AnnotationTopicsCredentials] != "":
 		annotations = []string{apiv1.AnnotationTopicsCredentials}
 	case len(in.kafka.Spec.Kafka.Listeners) > 0: // the schema check reports a Kafka without any listener
-		annotations = in.annotationsNeedingStrimziConnection()
+		annotations = in.annotationsThatMakeSluiceConnect()
 	}
-	// If Strimzi runs the cluster, this rule reports only a missing listener, and topicsCredentialsRule reports missing
+	// If Strimzi runs the cluster, this rule reports only a missing listener, and adminCredentialsRule reports missing
 	// credentials. If Sluice runs the cluster (HandedOver), this rule reports both. Sluice has its own certificate for such a
 	// cluster, so credentials can be missing only if the user names a listener.
 	return in.warnAboutConnection(annotations,
 		func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
 }
 
-var topicsCredentialsRule = rule.Rule[input]{
+var adminCredentialsRule = rule.Rule[input]{
 	Name: "kafka-topics-credentials",
 	Summary: "Sluice is configured to move replicas or manage topics, but [has no credentials](../../guides/credentials.md#beside-strimzi) for the " +
 		"cluster.",
 	Clusters: rule.OfStrimzi,
-	Check:    checkTopicsCredentials,
+	Check:    checkAdminCredentials,
 }
 
-func checkTopicsCredentials(in input) []rule.Finding {
-	return in.warnAboutConnection(in.annotationsNeedingStrimziConnection(),
+func checkAdminCredentials(in input) []rule.Finding {
+	return in.warnAboutConnection(in.annotationsThatMakeSluiceConnect(),
 		func(c adminlistener.Cause) bool { return c == adminlistener.NoCredentials })
 }
 
-// annotationsNeedingStrimziConnection returns the annotations that make Sluice connect to a Kafka that it does not run.
-func (in input) annotationsNeedingStrimziConnection() []string {
+// annotationsThatMakeSluiceConnect returns the annotations that make Sluice connect to a Kafka that it does not run.
+func (in input) annotationsThatMakeSluiceConnect() []string {
 	if in.kafka.HandedOver() {
 		return nil
 	}
@@ -68,6 +69,7 @@ func (in input) warnAboutConnection(annotations []string, shouldReport func(admi
 	if problem == nil || !shouldReport(problem.Cause) {
 		return nil
 	}
-	// An update is warned only about new findings. Element lists all keys, so that adding a key makes the finding count as new.
+	// On an update, a finding is dropped if the old Kafka has a finding with the same Element and Value. Element therefore
+	// lists all the annotations, so that adding another one causes the warning again.
 	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), Element: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}
 }

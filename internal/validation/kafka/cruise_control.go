@@ -113,7 +113,7 @@ var cruiseControlUnusedRule = rule.Rule[input]{
 func checkCruiseControlUnused(in input) []rule.Finding {
 	var name, message string
 	switch hasURL := in.cruiseControlURL() != ""; {
-	case hasURL && !in.kafka.TopicsHandedOver():
+	case hasURL && !in.kafka.TopicsHandedOver(): // TopicsHandedOver is true if Sluice runs the cluster or manages its topics
 		name = apiv1.AnnotationCruiseControlURL
 		message = "has no effect, because Sluice neither runs this Kafka nor manages its topics: remove it, or add " + apiv1.AnnotationSluiceTopics + `: "true"`
 	case !hasURL && in.kafka.Annotations[apiv1.AnnotationCruiseControlCredentials] != "":
@@ -122,5 +122,5 @@ func checkCruiseControlUnused(in input) []rule.Finding {
 	default:
 		return nil
 	}
-	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: "given", Message: message}}
+	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: rule.FieldIsSet, Message: message}}
 }

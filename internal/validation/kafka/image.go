@@ -24,8 +24,8 @@ var imageVersionRule = rule.Rule[input]{
 	Check:        checkImageVersion,
 }
 
-// checkImageVersion compares the Kafka version in the tag of spec.kafka.image with spec.kafka.version, in a cluster that Sluice
-// runs (HandedOver).
+// checkImageVersion compares the Kafka version in the tag of spec.kafka.image with spec.kafka.version. It applies if Sluice
+// runs the cluster instead of Strimzi, which Kafka.HandedOver reports.
 func checkImageVersion(in input) []rule.Finding {
 	spec := in.kafka.Spec.Kafka
 	if !in.kafka.HandedOver() || spec.Image == "" {

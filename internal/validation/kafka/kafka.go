@@ -38,7 +38,7 @@ func newInput(kafka *apiv1.Kafka, related rule.Related, opts rule.Options) input
 
 var rules = []rule.Rule[input]{
 	cordonedLogDirsRule,
-	optionOwnedRule,
+	reservedConfigRule,
 	optionValueRule,
 	optionUnknownRule,
 	threadPoolRule,
@@ -55,7 +55,7 @@ var rules = []rule.Rule[input]{
 	listenerTypeUnknownRule,
 	listenerOptionRule,
 	listenerIncompleteRule,
-	listenerClosedRule,
+	listenerBecomesUnsupportedRule,
 	listenerMovedRule,
 	listenerClassRule,
 	listenerNodePortRule,
@@ -66,7 +66,7 @@ var rules = []rule.Rule[input]{
 	authorizationCertificatesRule,
 	superUserRule,
 	certificateRenewalRule,
-	ownCARule,
+	userProvidedCARule,
 	issuerRule,
 	userOperatorRule,
 	autoRebalanceModeRule,
@@ -79,8 +79,8 @@ var rules = []rule.Rule[input]{
 	cruiseControlUnencryptedRule,
 	cruiseControlUnusedRule,
 	annotationValueRule,
-	topicsListenerRule,
-	topicsCredentialsRule,
+	adminListenerRule,
+	adminCredentialsRule,
 	rebalanceValueRule,
 	rebalanceUnusedRule,
 	rebalanceBesideCruiseControlRule,
@@ -91,10 +91,10 @@ var rules = []rule.Rule[input]{
 	demoteUnreadableRule,
 	demoteBrokersRule,
 	leadersUnchangedRule,
-	trafficImpliedRule,
+	trafficOptOutIgnoredRule,
 	maintenanceWindowRule,
 	fieldWithoutEffectRule,
-	fieldUnreadableRule,
+	invalidFieldRule,
 	podSecurityRule,
 	nodeMemoryRule,
 	replicationFactorRule,
@@ -109,7 +109,8 @@ var rules = []rule.Rule[input]{
 // operator has reconciled the stored Kafka (rule.Settled), or if the Kafka and its pools come from the same manifests.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
 	allPoolsApplied := rule.Settled(old) || related.SameSource
-	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
+	isUpdate := old != nil
+	newFaults := rule.Changes(kafka, old, isUpdate, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		in := newInput(kafka, related, opts)
 		in.old = old
 		found := append(rule.Run(rules, in), checkComponents(in)...)
@@ -117,7 +118,8 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
 		return rule.Settle(found, allPoolsApplied)
-	}).With(checkEffectOnTopics(kafka, old, related, opts))
+	})
+	return newFaults.With(checkEffectOnTopics(kafka, old, related, opts))
 }
 
 //go:embed examples

@@ -29,7 +29,7 @@ func checkListenerMoved(in input) []rule.Finding {
 	for _, l := range in.listeners {
 		oldListener, changedField := byName[l.Name], ""
 		switch {
-		case brokerconfig.WhyClosed(l.KafkaListener) != "": // Sluice would not open it; kafka-listener-closed refuses that
+		case brokerconfig.WhyClosed(l.KafkaListener) != "": // another rule refuses a change to an unsupported listener
 		case oldListener != nil && oldListener.Port != l.Port:
 			changedField = "port"
 		case oldListener != nil && oldListener.Type != l.Type:
@@ -39,6 +39,7 @@ func checkListenerMoved(in input) []rule.Finding {
 		}
 		if changedField != "" {
 			found = append(found, rule.Finding{
+				// A warning does not show its Value, so the field's name serves only to tell the findings of a listener apart.
 				Path: l.path.Child(changedField), Element: l.Name, Value: changedField,
 				Message: fmt.Sprintf("the change cuts off all clients of listener %s at once. To avoid that, %s",
 					oldListener.Name, secondListenerAdvice),

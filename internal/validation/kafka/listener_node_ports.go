@@ -37,7 +37,7 @@ func checkNodePorts(in input) []rule.Finding {
 			addresses = addresses[1:] // the first entry is configuration.bootstrap
 		}
 		for _, a := range addresses {
-			port, _ := a.options["nodePort"].(int64)
+			port, _ := a.fields["nodePort"].(int64)
 			f := rule.Finding{Path: a.path.Child("nodePort"), Value: strconv.FormatInt(port, 10)}
 			switch {
 			case port == 0: // no node port is set, so Kubernetes chooses a free one
@@ -48,6 +48,7 @@ func checkNodePorts(in input) []rule.Finding {
 				found = append(found, f)
 				continue
 			case port < lowestNodePort || port > highestNodePort:
+				// A cluster can have another port range, so this is only a warning.
 				f.Message = fmt.Sprintf("by default, Kubernetes refuses node ports outside %d to %d: use one in that range, unless your cluster has another", lowestNodePort, highestNodePort)
 				found = append(found, f)
 			}

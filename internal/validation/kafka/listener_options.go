@@ -88,21 +88,21 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	path := l.path.Child("configuration")
 	found := l.checkOptionsFitType(listenerOptions, l.configuration, path, "")
 	for _, a := range l.addressEntries() {
-		found = append(found, l.checkOptionsFitType(addressOptions, a.options, a.path, a.element)...)
+		found = append(found, l.checkOptionsFitType(addressOptions, a.fields, a.path, a.element)...)
 	}
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: "given", Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: rule.FieldIsSet, Forbidden: true,
 			Message: "a listener without TLS shows no certificate: set tls: true, or remove this option",
 		})
 	}
 	return found
 }
 
-// addressEntry is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. options has the entry's
+// addressEntry is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. fields has the entry's
 // fields, and element names the entry in findings, as in "broker 3".
 type addressEntry struct {
-	options map[string]any
+	fields  map[string]any
 	path    *field.Path
 	element string
 }
@@ -128,7 +128,7 @@ func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[str
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: "given", Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: rule.FieldIsSet, Forbidden: true,
 			Message: fmt.Sprintf("only for listeners of type %s, and this one has type %s: remove this option, or change the type", words.OneOf(o.types), l.Type),
 		})
 	}

@@ -18,7 +18,8 @@ import (
 // can easily miss the annotation that makes it private. brokerpod.ReviewListener finds such inconsistencies, and this file
 // turns the result of that review into warnings.
 
-// RuleListenerServices is the name of the rule whose check is CheckListenerServices.
+// RuleListenerServices is the name of the rule whose check is CheckListenerServices. The prefix "join-" marks the rules that
+// check a Kafka together with its node pools.
 const RuleListenerServices = "join-listener-services"
 
 var listenerServicesRule = rule.Rule[input]{
@@ -42,7 +43,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 	cost, poolBrokersComputed := 0, false
 	for i, l := range k.Spec.Kafka.Listeners {
 		applies := brokerconfig.IsExternal(l)
-		if k.HandedOver() { // Sluice runs the cluster, and does not open every listener
+		if k.HandedOver() { // Sluice runs the cluster, and creates no Services for listeners that it does not support
 			applies = brokerconfig.NeedsExternalAccess(l) && brokerconfig.WhyClosed(l) == ""
 		}
 		if !applies || !listenerNamePattern.MatchString(l.Name) {
@@ -133,7 +134,8 @@ func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r bro
 	warn := func(at *field.Path, kind string, value any, format string, args ...any) {
 		found = append(found, rule.Finding{Path: at, Element: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
 	}
-	if ids, keys := r.MissingOf(func(int32) bool { return true }); len(ids) > 0 {
+	everyBroker := func(int32) bool { return true }
+	if ids, keys := r.MissingOf(everyBroker); len(ids) > 0 {
 		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: add it to an entry for that broker, with the value you want",
 			words.Brokers(ids, 3), words.Named("annotation", keys, 1))
 	}
@@ -146,6 +148,9 @@ func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r bro
 			words.Named("annotation", keys, 1))
 	}
 	if len(r.Conflicts) > 0 {
+		// Each conflict names a key to which the listener and a Service template give different values, as in "label a in
+		// template.externalBootstrapService". The template's value normally applies. For a listener that Sluice 0.3.0 set up,
+		// the listener's value applies, as it did in that release.
 		precedence := "the template wins"
 		if k.HandedOver() {
 			precedence += " unless Sluice 0.3.0 opened the listener"

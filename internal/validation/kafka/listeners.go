@@ -91,6 +91,8 @@ func checkListenerName(in input) []rule.Finding {
 		if !listenerNamePattern.MatchString(l.Name) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("name"), Element: l.Name, Value: l.Name,
+				// The listener's name becomes part of Kafka's listener name, and of the names of Services and ports in
+				// Kubernetes.
 				Message: "must be 1 to 11 lowercase letters and digits, because names in Kafka and Kubernetes contain it",
 			})
 		}

@@ -18,13 +18,14 @@ var maintenanceWindowRule = rule.Rule[input]{
 // refuse, because earlier releases of Sluice accepted any text. It skips clusters that Strimzi runs, because Strimzi's cron
 // library, Quartz, tolerates some mistakes.
 func checkMaintenanceWindow(in input) []rule.Finding {
-	if !in.kafka.HandedOver() { // Sluice does not run this cluster
+	if !in.kafka.HandedOver() { // HandedOver reports that Sluice runs the cluster
 		return nil
 	}
 	var found []rule.Finding
 	for _, problem := range maintenance.Of(in.kafka).Problems {
 		found = append(found, rule.Finding{
-			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: "given", Message: "never opens, because " + problem,
+			// The problem's text identifies the finding, so that an update warns only about problems that are new.
+			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: rule.FieldIsSet, Message: "never opens, because " + problem,
 		})
 	}
 	return found

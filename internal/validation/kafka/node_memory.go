@@ -17,7 +17,7 @@ var nodeMemoryRule = rule.Rule[input]{
 	Name:         "node-memory",
 	Summary:      "Kafka does not start with 64Mi of memory or less, and is killed if its heap outgrows its memory.",
 	Clusters:     rule.OfSluice,
-	StopsCluster: false, // the fault stops only the nodes of one pool, so other pods may still be updated
+	StopsCluster: false, // the fault affects only one pool, so the controller keeps updating the cluster's pods
 	Check:        checkInheritedHeap,
 }
 
@@ -56,7 +56,7 @@ func CheckMemory(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	case limit.Bytes > 0 && limit.Bytes <= insufficientMemoryLimit:
 		f.Severity, f.Message = rule.Refuse, "Kafka does not start with so little memory: "+describeMemoryFix(limit.Written)
 	case limit.Bytes > 0 && heap >= limit.Bytes:
-		f.Element = value
+		f.Element = value // so that an update that changes the heap size gets the warning again
 		f.Message = fmt.Sprintf("the nodes are killed when their heap (%s %s) grows to this limit: raise it to about twice the heap, or lower %[1]s", option, value)
 	case limit.Written == "" && request.Bytes > 0 && request.Bytes <= brokerpod.HeapWithoutLimit && brokerpod.HasDefaultHeap(c.JVMOptions):
 		f.Path, f.Value = field.NewPath("spec", "resources", "requests").Key("memory"), request.Written

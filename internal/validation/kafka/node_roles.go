@@ -11,9 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// RuleRoleMissing is the name of the rule that a cluster needs brokers and controllers.
+// RuleRoleMissing is the name of the rule that a cluster needs brokers and controllers. The prefix "join-" marks the rules
+// that check a Kafka together with its node pools.
 const RuleRoleMissing = "join-role-missing"
 
+// roleMissingRule can report a missing role at admission only if node pools already exist. Otherwise, the cluster controller
+// reports the missing role later, in the Kafka's status.
 var roleMissingRule = rule.Rule[input]{
 	Name: RuleRoleMissing,
 	Summary: "A Kafka needs nodes with the role `controller` and nodes with the role `broker`. " +
@@ -39,7 +42,8 @@ func checkRoleMissing(in input) []rule.Finding {
 		if role == apiv1.RoleBroker && in.kafka.HandedOver() && len(rolePools) > 0 || slices.ContainsFunc(rolePools, hasNodes) {
 			continue
 		}
-		// Joining makes the refusal a warning while more node pools may still be applied.
+		// The missing pool may still be applied, so the caller turns this refusal into a warning until the Kafka is
+		// reconciled.
 		f := rule.Finding{
 			Severity: rule.Refuse, Joining: true, Path: field.NewPath("spec"), Element: role,
 			Message: fmt.Sprintf("the cluster needs a node pool with the role %s: add it to spec.roles of a pool, or apply another pool", role),

@@ -31,7 +31,7 @@ var nodeTemplateRules = []rule.Rule[NodeTemplate]{
 		Name:         "node-dns",
 		Summary:      "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. If the pods use another image or have `hostAliases`, the rule only warns.",
 		Clusters:     rule.OfSluice,
-		StopsCluster: false, // an admission policy may have replaced the image with one that works with this ndots
+		StopsCluster: false, // the nodes may run anyway, if an admission policy replaces their image
 		Check:        checkNdots,
 	},
 	{
@@ -106,12 +106,15 @@ func checkFSGroup(t NodeTemplate) []rule.Finding {
 	if c := t.KafkaContainer; c != nil {
 		user = cmp.Or(ptr.Deref(decodeOrNil[corev1.SecurityContext](c.SecurityContext), corev1.SecurityContext{}).RunAsUser, user)
 	}
-	// No fsGroup is needed if Sluice chooses both the user and the group, or if the node runs as root.
+	// No fsGroup is needed if the node runs as root. It is not needed either if the template names no user for the default
+	// image, because Sluice then sets both the user and the group to meet the restricted Pod Security Standard. With
+	// AllowPrivilegedPods, Sluice does not add those settings.
 	if user == nil && t.DefaultImage && !t.Options.AllowPrivilegedPods || ptr.Equal(user, ptr.To[int64](0)) {
 		return nil
 	}
 	return []rule.Finding{{
-		Path:    t.Path.Child("pod", "securityContext", "fsGroup"),
+		Path: t.Path.Child("pod", "securityContext", "fsGroup"),
+		// Some platforms, such as OpenShift, set fsGroup themselves.
 		Message: "without it a node cannot write to a new disk that belongs to root: set it, for example to 1000, unless the platform does, as OpenShift",
 	}}
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // componentContainers lists the containers that Strimzi runs in addition to the Kafka nodes. The outer key is a component in
-// the Kafka's spec. The inner map leads from the spec field that enables a container to that container's field in the
-// component's template.
+// the Kafka's spec. Each inner key is a spec field, and the container runs only if that field is set. The inner value is the
+// container's field in the component's template.
 var componentContainers = map[string]map[string]string{
 	"entityOperator": {"entityOperator.topicOperator": "topicOperatorContainer", "entityOperator.userOperator": "userOperatorContainer"},
 	"cruiseControl":  {"cruiseControl": "cruiseControlContainer"},
@@ -32,7 +32,8 @@ func checkComponentVolumes(kafkaSpec apiv1.KafkaSpec) []rule.Finding {
 			}
 		}
 		if len(enabledContainers) > 0 {
-			found = append(found, component.CheckVolumes(template.Get("pod"), nil, enabledContainers...)...)
+			var strimziVolumes []string // names are not compared with the volumes that Strimzi itself adds to these pods
+			found = append(found, component.CheckVolumes(template.Get("pod"), strimziVolumes, enabledContainers...)...)
 		}
 	}
 	return found

@@ -23,7 +23,7 @@ var cordonedLogDirsRule = rule.Rule[input]{
 // operator sets it temporarily during a scale-down, whereas a value in the broker's config file would apply permanently. The
 // key is also refused with spaces around it, because java.util.Properties drops the spaces.
 func checkCordonedLogDirs(in input) []rule.Finding {
-	var reserved brokerconfig.Owned
+	var reserved brokerconfig.Owned // the zero value is enough, because this config is reserved in every Kafka
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
 		if reserved.Prefix(key) != brokerconfig.CordonedLogDirs {
@@ -39,14 +39,14 @@ func checkCordonedLogDirs(in input) []rule.Finding {
 	return found
 }
 
-var optionOwnedRule = rule.Rule[input]{
+var reservedConfigRule = rule.Rule[input]{
 	Name:    "kafka-option-owned",
 	Summary: "The operator manages this broker config and ignores your value.",
 	Reads:   rule.ReadsValue,
-	Check:   checkOptionOwned,
+	Check:   checkReservedConfig,
 }
 
-func checkOptionOwned(in input) []rule.Finding {
+func checkReservedConfig(in input) []rule.Finding {
 	reserved := brokerconfig.OwnedIn(in.kafka)
 	severity := rule.Warn
 	if in.opts.StrictConfig {

@@ -8,15 +8,16 @@ import (
 // Package brokerpod finds the faults in the pods and other objects that Sluice would create for a Kafka. The rules in this file
 // turn these faults into refusals. They apply only to clusters that Sluice runs (Kafka.HandedOver).
 
-var fieldUnreadableRule = rule.Rule[input]{
+// invalidFieldRule refuses a field that cannot be decoded, or whose value Kubernetes would reject.
+var invalidFieldRule = rule.Rule[input]{
 	Name:         "kafka-field-unreadable",
 	Summary:      "Kubernetes would reject what Sluice creates from this field.",
 	Clusters:     rule.OfSluice,
 	StopsCluster: true,
-	Check:        checkFieldUnreadable,
+	Check:        checkInvalidFields,
 }
 
-func checkFieldUnreadable(in input) []rule.Finding {
+func checkInvalidFields(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil
 	}
@@ -28,7 +29,7 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String(), Value: "given", Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String(), Value: rule.FieldIsSet, Forbidden: true, Message: f.Message,
 		})
 	}
 	return found
@@ -56,7 +57,7 @@ func InsecureFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String() + " " + f.Message, Value: "given", Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String() + " " + f.Message, Value: rule.FieldIsSet, Forbidden: true, Message: f.Message,
 		})
 	}
 	return found

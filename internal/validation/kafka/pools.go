@@ -32,12 +32,12 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	found := slices.Concat(checkBrokerHosts(k, pools), checkJBODMetadataVersion(k, pools))
 	if k.Spec.CruiseControl != nil && brokers == 1 { // Strimzi checks this in CruiseControlMetricsReporter
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: "given", Forbidden: true,
+			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: rule.FieldIsSet, Forbidden: true,
 			Message: "Cruise Control needs two brokers, and the node pools have one: add a broker, or remove this field",
 		})
 	}
 	for i := range found {
-		found[i].Joining = true // only warn while more node pools may still be applied
+		found[i].Joining = true // the caller then only warns while more node pools may still be applied
 	}
 	return found
 }
@@ -87,6 +87,7 @@ func (l listener) brokersWithHost() map[int64]bool {
 // predicted, because the pools' status does not list them. The prediction can be wrong for manifest files, which have no
 // status, because the IDs in a running cluster depend on its history.
 func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
+	// The empty Related means that the node IDs are predicted from the pools alone, without the brokers registered in Kafka.
 	assigned := new(rule.Related).Assign(pools, nodepool.IsBroker)
 	certain = true
 	for _, p := range pools {

@@ -39,7 +39,7 @@ var rebalanceUnusedRule = rule.Rule[input]{
 
 func checkRebalanceUnused(in input) []rule.Finding {
 	var message string
-	owner := moves.PolicyOf(in.kafka).Owner()
+	owner := moves.PolicyOf(in.kafka).Owner() // the operator that moves the cluster's replicas
 	switch owner {
 	case moves.SluiceAlone:
 		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/guides/rebalancing.md)"

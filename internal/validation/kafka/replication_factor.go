@@ -57,6 +57,8 @@ func fixedSeverity(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 	return func(*apiv1.Kafka) rule.Severity { return s }
 }
 
+// replicationFactorRule has the prefix "join-" in its name, like the other rules that check a Kafka together with its node
+// pools.
 var replicationFactorRule = rule.Rule[input]{
 	Name:         "join-replication-factor",
 	Summary:      "A replication factor or minimum ISR size is higher than the number of brokers.",
@@ -88,7 +90,7 @@ func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, fa
 			continue
 		}
 		f := describe(option.name, factor)
-		// Joining makes a refusal a warning while more node pools may still be applied.
+		// More node pools may still be applied, so the caller turns a refusal into a warning until the Kafka is reconciled.
 		f.Severity, f.Joining, f.Element = option.severity(k), true, option.name
 		found = append(found, f)
 	}

@@ -27,10 +27,11 @@ var threadPoolRule = rule.Rule[input]{
 // number of threads if the change is too large.
 var controllerThreadPools = map[string]bool{"num.io.threads": true, "num.network.threads": true}
 
-// checkThreadPools warns if an update more than doubles or halves a thread pool, which a running node refuses as a dynamic
-// config update. Strimzi then restarts the broker (KafkaRoller). If the old size was itself set dynamically, it overrides the
-// new config file after the restart, so the broker refuses again and is restarted in every reconciliation. The rule only warns,
-// because the manifests do not show whether the old size was set dynamically.
+// checkThreadPools warns if an update grows a thread pool to more than twice its size, or shrinks it to less than half.
+// Removing the config counts as a change to the default size. A running node refuses such a dynamic config update, and Strimzi
+// then restarts the broker (KafkaRoller). If the old size was itself set dynamically, it overrides the new config file after
+// the restart, so the broker refuses again and is restarted in every reconciliation. The rule only warns, because the
+// manifests do not show whether the old size was set dynamically.
 func checkThreadPools(in input) []rule.Finding {
 	if in.old == nil {
 		return nil
@@ -38,7 +39,7 @@ func checkThreadPools(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, name := range brokerconfig.ThreadPools() {
 		from, to := threadPoolSize(in.old, name), threadPoolSize(in.kafka, name)
-		low, high := brokerconfig.PoolSizesFrom(from)
+		low, high := brokerconfig.PoolSizesFrom(from) // a running node accepts from half to twice the current size
 		if from < 1 || to < 1 || low <= to && to <= high {
 			continue
 		}
@@ -57,6 +58,7 @@ func checkThreadPools(in input) []rule.Finding {
 		case controllerThreadPools[name]:
 			effect += fmt.Sprintf(", or controllers stay at %d", from)
 		}
+		// The advice has an exception: an update that reverts an earlier, refused resize needs no intermediate size.
 		found = append(found, rule.Finding{
 			Path: ConfigPath(name), Element: name, Value: target,
 			Message: fmt.Sprintf("Kafka cannot resize a thread pool from %d to %s at once, so %s: unless this undoes such a change, "+

@@ -45,6 +45,7 @@ func checkListenerTLS(in input) []rule.Finding {
 		if l.TLS {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("tls"), Element: l.Name, Value: "true",
+				// For example: "needs certificates, but cert-manager is not installed: install it, or set tls: false".
 				Message: fmt.Sprintf("needs certificates, but %s, or set tls: false", in.opts.NoCertificates),
 			})
 		}
@@ -115,7 +116,7 @@ func checkUserOperator(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "entityOperator", "userOperator"), Value: "given",
+		Path: field.NewPath("spec", "entityOperator", "userOperator"), Value: rule.FieldIsSet,
 		Message: "Sluice does not start the user operator, but creates the Secrets for it: start it yourself, as docs/guides/tls.md describes",
 	}}
 }

@@ -109,8 +109,9 @@ func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, op
 	// Begin with an unnamed topic that inherits all its configs, so that a change is reported even if no topic is known.
 	comparison.addTopic("", comparison.brokerDefaults[0].before, nil, false)
 	cluster := effective.Cluster{Defaults: effective.DefaultsOf(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.Alterable}
-	// Protected topics get the strict check only if the manifest itself changes a default. A difference from the running
-	// brokers is not enough, because the webhook cannot see it and would not refuse.
+	// Protected topics get the strict check only if the manifest itself changes a default. This code runs both in the webhook
+	// and in `sluice validate`, and only that command can read the running brokers. It must not refuse a difference from those
+	// brokers, because the webhook would accept the same update.
 	manifestChangesDefaults := changesTopicDefaults(kafka, old, nil)
 	protected, hasKafkaTopic := protectedTopicNames(related.AllTopics), map[string]bool{}
 	for i := range related.AllTopics {

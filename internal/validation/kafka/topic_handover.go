@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// topicHandoverRule asks the user to copy the config values that the topics currently have in Kafka into spec.config.
 var topicHandoverRule = rule.Rule[effectOnTopics]{
 	Name: "kafka-topic-handover",
 	Summary: "Strimzi's Topic Operator may manage the topics after this change. It resets the configs that Sluice has kept or left unmanaged, " +
@@ -68,12 +69,15 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 func describeHandoverRisk(t *apiv1.KafkaTopic, underSluice effective.Cluster, isProtected bool) string {
 	underStrimzi := underSluice
 	underStrimzi.Operator = effective.Strimzi
+	// Start from the configs that the topic has under Sluice, and let Strimzi apply the same KafkaTopic. The resource does not
+	// change, so t is both its old and its new version.
 	before, after := underStrimzi.Update(underSluice.Present(t), t, t)
 	changes := loss.Compare(t.ClaimedName(), before, after)
 	mayHavePendingChange := topicplan.HasReport(t) && !topicplan.ReadyNow(t)
 	switch {
 	case !effective.MayBeManaged(t) && !t.Protected(): // no operator applies this KafkaTopic
 	case len(changes) > 0:
+		// The config's name may be listed in sluice.dev/unmanaged-config or sluice.dev/kept-config.
 		return fmt.Sprintf("overwrite %s, which Sluice leaves alone in %%s: first add the value that Kafka has to spec.config, and remove its name "+
 			"from any annotation that lists it", changes[0].Config)
 	case !isProtected || !effective.MayBeManaged(t): // the risks below are reported only for protected topics

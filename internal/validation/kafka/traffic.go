@@ -20,7 +20,8 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 	var why string
 	policy := moves.PolicyOf(in.kafka)
 	switch policy.Blocker(moves.Demotion).Cause {
-	case moves.OtherEngine:
+	case moves.OtherEngine: // Cruise Control, and not Sluice itself, moves the replicas
+		// The advice is to remove either this annotation or the setting that selects Cruise Control, such as spec.cruiseControl.
 		why = "Cruise Control would change them back: remove it, or " + policy.CruiseControlSetting()
 	case moves.NotEnabled:
 		why = `Sluice does not move the replicas of this Kafka: remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`
@@ -36,13 +37,13 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 	return found
 }
 
-var trafficImpliedRule = rule.Rule[input]{
+var trafficOptOutIgnoredRule = rule.Rule[input]{
 	Name:    "kafka-traffic-implied",
 	Summary: "`sluice.dev/keep-balanced` turns on traffic measurement regardless of `sluice.dev/traffic`.",
-	Check:   checkTrafficImplied,
+	Check:   checkTrafficOptOutIgnored,
 }
 
-func checkTrafficImplied(in input) []rule.Finding {
+func checkTrafficOptOutIgnored(in input) []rule.Finding {
 	if !in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationTraffic] != "false" {
 		return nil
 	}

@@ -13,8 +13,8 @@ import (
 )
 
 // This file has the checks for listener settings that Sluice does not support in the clusters that it runs (Kafka.HandedOver).
-// Most such settings are ignored. A listener with an unsupported type or authentication is closed: the brokers do not open its
-// port.
+// Most such settings are ignored. But if a listener's type or authentication is unsupported, the brokers do not listen on its
+// port at all.
 
 // unsupportedOption describes a setting that Sluice does not support in a listener's configuration, or in its entries for the
 // bootstrap address and the brokers. effect tells the user the consequence.
@@ -44,20 +44,22 @@ func checkIgnoredListenerOptions(l listener) []rule.Finding {
 	rule.OnlyWarn(found)
 	found = append(found, checkUnsupported(unsupportedConfigurationFields, l.configuration, l.Name, l.path.Child("configuration"))...)
 	for _, a := range l.addressEntries() {
-		found = append(found, checkUnsupported(unsupportedAddressFields, a.options, l.Name+" "+a.element, a.path)...)
+		found = append(found, checkUnsupported(unsupportedAddressFields, a.fields, l.Name+" "+a.element, a.path)...)
 	}
 	return found
 }
 
-var listenerClosedRule = rule.Rule[input]{
+// listenerBecomesUnsupportedRule refuses an update that makes a working listener unsupported, because the brokers would stop
+// listening on its port. A user who wants that can remove the listener instead.
+var listenerBecomesUnsupportedRule = rule.Rule[input]{
 	Name:     "kafka-listener-closed",
 	Summary:  "An open listener cannot change to a type or an authentication that Sluice does not support, because its port would close. To close it, remove it.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsOldObject,
-	Check:    checkListenerClosed,
+	Check:    checkListenerBecomesUnsupported,
 }
 
-func checkListenerClosed(in input) []rule.Finding {
+func checkListenerBecomesUnsupported(in input) []rule.Finding {
 	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
 		return nil
 	}
@@ -75,7 +77,7 @@ func checkListenerClosed(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, l := range in.listeners {
-		if why := in.explainWhyClosed(l.KafkaListener); why != "" && (wasOpenByName[l.Name] || wasOpenByPort[l.Port]) {
+		if why := in.explainWhyNotOpened(l.KafkaListener); why != "" && (wasOpenByName[l.Name] || wasOpenByPort[l.Port]) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: l.path, Element: l.Name, Value: l.Name, Forbidden: true,
 				Message: fmt.Sprintf("the clients of listener %s would be cut off, because %s", l.Name, why),
@@ -85,8 +87,8 @@ func checkListenerClosed(in input) []rule.Finding {
 	return found
 }
 
-// explainWhyClosed says why Sluice would not open a listener after the update. It returns an empty string if Sluice would open it.
-func (in input) explainWhyClosed(l apiv1.KafkaListener) string {
+// explainWhyNotOpened says why Sluice would not open a listener after the update. It returns an empty string if Sluice would open it.
+func (in input) explainWhyNotOpened(l apiv1.KafkaListener) string {
 	awaitsOptIn := in.kafka.Annotations[apiv1.AnnotationExternalAccess] != "true" && slices.ContainsFunc(in.old.Status.Conditions, func(c apiv1.Condition) bool {
 		return c.Reason == apiv1.ReasonOptInRequired && strings.Contains(c.Message, apiv1.AnnotationExternalAccess)
 	})

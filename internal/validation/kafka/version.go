@@ -35,10 +35,12 @@ func checkVersionUnknown(in input) []rule.Finding {
 	switch {
 	case in.kafka.HandedOver(): // Sluice runs the cluster
 		f.Severity = rule.Refuse
+		// Other patch releases of the listed minor versions are supported, too.
 		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
 	case untyped.IsOld(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
 		return nil // the API version is before v1, or Kafka is 4 or newer, so the installed Strimzi may support it
 	default:
+		// The version needs all three parts, such as 4.1.0, and the installed Strimzi release has to support it.
 		f.Message = "Strimzi with the API v1 runs only Kafka 4 and newer: write a whole version that your release supports, or remove this field"
 	}
 	return []rule.Finding{f}

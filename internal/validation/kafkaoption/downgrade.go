@@ -14,6 +14,7 @@ func CheckDowngrade(version, metadataVersion string) error {
 	if !ok || metadataVersion == "" || release.RunsAt(metadataVersion) {
 		return nil
 	}
+	// "The previous version" is the Kafka version that the cluster had before this update.
 	return fmt.Errorf("the cluster cannot be downgraded to Kafka %s, which does not support its metadata version %s: "+
 		"set the previous version, or a later one", version, metadataVersion)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// The values in a resource's config map, such as spec.kafka.config, are raw JSON. This file has the helpers that read them.
+// Fields such as spec.kafka.config map config names to raw JSON values. This file has the helpers that read these values.
 
 // Shape is the JSON form of a config value.
 type Shape int

@@ -14,7 +14,7 @@ import (
 // Unknown reports whether none of the Kafka versions in v has a config with this name. catalog is TopicOptions or
 // BrokerOptions.
 func (v Versions) Unknown(catalog configCatalog, name string) bool {
-	return !slices.ContainsFunc(v.nameVersions, func(version string) bool {
+	return !slices.ContainsFunc(v.versionsForConfigNames, func(version string) bool {
 		_, ok := catalog.find(version, name)
 		return ok
 	})
@@ -23,10 +23,11 @@ func (v Versions) Unknown(catalog configCatalog, name string) bool {
 // ExplainUnknown returns the message for an unknown config name. fix is the result of Fix, and may be empty.
 func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string {
 	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name",
-		v.nameVersions[len(v.nameVersions)-1], v.nameVersions[0], catalog.kind)
+		v.versionsForConfigNames[len(v.versionsForConfigNames)-1], v.versionsForConfigNames[0], catalog.kind)
 	if v.Exact() {
-		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.nameVersions[0], catalog.kind)
+		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.versionsForConfigNames[0], catalog.kind)
 		if otherVersions := versionsWithConfig(catalog, name); len(otherVersions) > 0 {
+			// For example: "Kafka 4.3.2 has no topic option with this name, only Kafka 4.4.0 has: remove it".
 			return text + ", only Kafka " + words.List(otherVersions, words.Few) + " has: remove it"
 		}
 	}

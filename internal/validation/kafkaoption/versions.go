@@ -29,8 +29,8 @@ type Versions struct {
 	Named string
 	// Open reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
 	Open bool
-	// valueVersions are the versions against which config values are checked, and nameVersions are those for config names.
-	valueVersions, nameVersions []string
+	// Config values are checked against versionsForConfigValues, and config names are looked up in versionsForConfigNames.
+	versionsForConfigValues, versionsForConfigNames []string
 	// typesOnly limits the check of a value to its type. It is set for a Kafka version that Sluice does not know, because
 	// allowed ranges differ between versions but types rarely do.
 	typesOnly bool
@@ -46,17 +46,19 @@ var allVersions = sync.OnceValue(func() []string {
 // VersionsOf returns the versions to check configs against for a Kafka with the given version, which is empty if it is unknown.
 func VersionsOf(version string) Versions {
 	all := allVersions()
-	v := Versions{Named: version, valueVersions: all, nameVersions: all}
+	v := Versions{Named: version, versionsForConfigValues: all, versionsForConfigNames: all}
+	// A version is known if Sluice has the configs of its minor version. It is exact unless it is a newer patch release than the
+	// release from which Sluice has these configs.
 	_, exact, known := configdef.ReleaseOf(version)
 	switch {
 	case version == "":
 	case !known:
 		v.typesOnly, v.Open = true, true
 	case exact:
-		v.valueVersions, v.nameVersions = []string{version}, []string{version}
+		v.versionsForConfigValues, v.versionsForConfigNames = []string{version}, []string{version}
 	default:
 		// Names are checked against all versions, because an unknown patch release may have gained a config from another version.
-		v.valueVersions = []string{version}
+		v.versionsForConfigValues = []string{version}
 	}
 	return v
 }
@@ -72,13 +74,13 @@ func DefaultVersions(apiVersion string) Versions {
 }
 
 // Exact reports whether config names are checked against a single Kafka version.
-func (v Versions) Exact() bool { return len(v.nameVersions) == 1 }
+func (v Versions) Exact() bool { return len(v.versionsForConfigNames) == 1 }
 
 // Check returns an error if no version accepts a value. It returns nil if any version accepts the value, or if no version has the
 // config.
 func (v Versions) Check(catalog configCatalog, name, value string) error {
 	var newestErr error
-	for _, version := range v.valueVersions {
+	for _, version := range v.versionsForConfigValues {
 		option, ok := catalog.find(version, name)
 		if !ok {
 			continue

@@ -18,6 +18,10 @@ const (
 	Refuse
 )
 
+// FieldIsSet is the Finding.Value for a field that is set, but whose actual value is irrelevant or must not be shown. An empty
+// Value would mean that the field is missing.
+const FieldIsSet = "given"
+
 // Finding is one fault that a rule found in an object.
 type Finding struct {
 	// Rule is the rule's stable name, such as "topic-name-illegal".
@@ -26,14 +30,15 @@ type Finding struct {
 	Severity Severity
 	// Path is the path of the faulty field.
 	Path *field.Path
-	// Element identifies the faulty element within the object by its name, not by its index, so that reordering a list does not
-	// make an existing fault look new.
+	// Element helps to match a finding with the same finding in the old object, so that an update reports only new faults. It
+	// usually names the faulty list item, such as a listener, so that reordering the list does not make a fault look new.
 	Element string
 	// Value is the faulty value, as it is shown and compared. It is empty if a required value is missing.
 	Value string
 	// Message says why it is a fault and what to write instead.
 	Message string
-	// Forbidden marks a field that must not be there, whatever its value is.
+	// Forbidden gives the field error the type Forbidden, which shows no value, instead of the type Invalid. Set it if the
+	// field or the change is not allowed at all, whatever the value is. It does not affect the severity.
 	Forbidden bool
 	// Joining is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools. Objects can
 	// be applied in any order, so the other object may be about to change. The function Settle therefore turns such a refusal

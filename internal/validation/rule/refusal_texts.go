@@ -18,7 +18,7 @@ const (
 	maxDetailLength = 1000
 )
 
-// Errors returns the refusals as field errors, each with path, value, reason and fix. The list is empty if nothing is refused.
+// Errors returns the refusals as field errors, formatted by AsError. The list is empty if nothing is refused.
 func (r Result) Errors() field.ErrorList {
 	var list field.ErrorList
 	for i, f := range r.Refusals {
@@ -32,7 +32,7 @@ func (r Result) Errors() field.ErrorList {
 	return list
 }
 
-// AsError formats a finding of any severity as a field error with its path, value, reason, fix and rule name. Very long parts are
+// AsError formats a finding of any severity as a field error with its path, value, message and rule name. Very long parts are
 // shortened.
 func (f Finding) AsError() *field.Error {
 	e := &field.Error{

@@ -23,7 +23,7 @@ type Related struct {
 	// Kafkas is set for the deletion of a namespace or a CRD, and has the clusters that may depend on that object. For the
 	// deletion of a CRD, the fields Pools and AllTopics cover all namespaces.
 	Kafkas []apiv1.Kafka
-	// OldKafka is the previous version of the field Kafka. It is set if a topic and its Kafka resource are changed together.
+	// OldKafka is the Kafka resource as it was before the change. It is set if a topic and its Kafka are changed together.
 	OldKafka *apiv1.Kafka
 	// Live is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
 	Live *Live
@@ -97,7 +97,7 @@ type Live struct {
 	KnowsOld bool
 }
 
-// Facts returns Observed or Monitored, whichever is set. It is for rules that apply whether Sluice or Strimzi runs the cluster.
+// Facts returns the cluster's facts, whether Sluice or Strimzi runs the cluster; nil if there are none.
 func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.Observed, r.Monitored) }
 
 // TopicOperator returns who manages a topic.
@@ -108,8 +108,8 @@ func (r *Related) TopicOperator() effective.Operator {
 	return effective.AssumedOperator(r.Kafka)
 }
 
-// Guarded reports whether only Sluice's topic controller, which has its own check against data loss, writes to the topics.
-// Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
+// Guarded reports whether only Sluice's topic controller writes to the topics. That controller has its own check against data
+// loss. Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
 func (r *Related) Guarded() bool { return r.External || effective.Guarded(r.Kafka) }
 
 // TopicCluster returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the

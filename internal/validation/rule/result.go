@@ -49,8 +49,9 @@ func (r Result) With(found []Finding) Result {
 	return NewResult(slices.Concat(r.Refusals, r.Warnings, found))
 }
 
-// WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. These are unknown fields, which
-// have Finding.Forbidden set, and other schema violations. It skips the findings that another rule already explains better.
+// WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. It skips the findings that
+// another rule already explains better. Among the schema findings, exactly those for unknown fields have Finding.Forbidden
+// set.
 func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
 		return r
@@ -79,7 +80,7 @@ func (index findingIndex) add(f Finding) {
 		return
 	}
 	index.hasRefusal[path] = true
-	if f.Value == "" && !f.Forbidden {
+	if isMissingValue := f.Value == "" && !f.Forbidden; isMissingValue {
 		for _, outer := range enclosingPaths(path) {
 			index.hasMissingValue[outer] = true
 		}
@@ -94,7 +95,7 @@ func (index findingIndex) add(f Finding) {
 func (index findingIndex) covers(f Finding) bool {
 	path := f.Path.String()
 	switch {
-	case f.Forbidden:
+	case f.Forbidden: // f reports an unknown field
 		return index.hasFinding[path]
 	case f.Severity == Warn && index.hasFinding[path], f.Value == "" && index.hasMissingValue[path]:
 		return true

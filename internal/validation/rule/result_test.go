@@ -153,14 +153,14 @@ func TestUpdateReportsOnlyErrorsAndWarningsThatTheOldObjectDidNotHave(t *testing
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := introducedFindings(tc.now, tc.before); len(got) != tc.want {
+			if got := subtractFindings(tc.now, tc.before); len(got) != tc.want {
 				t.Errorf("got %v, want %d", got, tc.want)
 			}
 		})
 	}
 }
 
-func TestFieldPathsSortListIndexesNumerically(t *testing.T) {
+func TestIndexesInFieldPathsAreSortedNumerically(t *testing.T) {
 	t.Parallel()
 	sorted := []string{"", "a", "a[2]", "a[02]", "a[10]", "a[10].b", "a[10].c", "a[18446744073709551616]", "b"}
 	for i, a := range sorted {
@@ -211,7 +211,7 @@ func TestSchemaFindingIsDroppedIfAnotherRuleCoversIt(t *testing.T) {
 	}
 }
 
-func TestWarningsWithResourceNamesKeepTheirMessageAndFitTheAPIServerLimit(t *testing.T) {
+func TestResourceNameIsShortenedFirstWhenAWarningIsTooLong(t *testing.T) {
 	t.Parallel()
 	const ruleName = "kafka-deletion-protected-topics"
 	fits := strings.Repeat("ä", maxWarningLength-len("spec: end")) + "end"

@@ -12,7 +12,8 @@ import (
 
 // Options are settings of the operator that rules depend on.
 type Options struct {
-	// StrictConfig refuses configs that are ignored or that make writes fail. Otherwise, they only cause a warning.
+	// StrictConfig turns two warnings into refusals: the warning about a broker config that the operator ignores because it
+	// sets that config itself, and the warning about a min.insync.replicas above the replication factor.
 	StrictConfig bool
 	// KafkaVersion is the version against which configs are checked if neither the object nor its Kafka specifies one. If it is
 	// empty, the configs of all versions are valid.
@@ -50,8 +51,7 @@ type Rule[In any] struct {
 	// has to know besides the manifests, such as the old object.
 	Clusters Clusters
 	Needs    Needs
-	// Reads says how much of an object the rule depends on, and so whether its findings hold for an incomplete manifest, such
-	// as a patch.
+	// Reads says whether `sluice validate` also applies the rule to partial manifests, such as patches and templates.
 	Reads Reads
 	// StopsCluster makes the cluster controller stop changing pods while a stored Kafka or node pool violates the rule. Set it
 	// only if the nodes cannot run with the mistake. After an upgrade of Sluice that adds such a rule, existing clusters that
@@ -61,7 +61,7 @@ type Rule[In any] struct {
 	// into warnings. The text describes the harm that the request could do. Set it in these cases:
 	//   - The rule protects other tenants.
 	//   - Data could be lost without the rule.
-	//   - Violating the rule would bypass a rule of the first two kinds.
+	//   - Violating the rule would bypass another rule that protects tenants or data.
 	//
 	// Other rules need no enforcement, because a controller, Kubernetes or Kafka later rejects or ignores their faults.
 	AlwaysEnforced string
@@ -114,23 +114,23 @@ func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Descr
 	return all
 }
 
-// Changes returns the findings that a creation or an update introduces, so that an existing fault never blocks an unrelated
-// change. find runs the rules. For an update, it is called a second time with the old object in both arguments, and the faults
-// found that way are left out. An object that is being deleted gets no findings.
+// Changes runs the rules by calling find, and returns only the findings that a creation or an update introduces, so that an
+// existing fault never blocks an unrelated change. For an update, find is called a second time with the old object in both
+// arguments, and the faults found that way are left out. An object that is being deleted gets no findings.
 func Changes[T metav1.Object](object, old T, isUpdate bool, find func(object, old T) []Finding) Result {
 	if object.GetDeletionTimestamp() != nil {
 		return Result{}
 	}
 	found := find(object, old)
 	if isUpdate && len(found) > 0 {
-		found = introducedFindings(found, find(old, old))
+		found = subtractFindings(found, find(old, old))
 	}
 	return NewResult(found)
 }
 
-// introducedFindings returns the newFindings that are not among oldFindings. Equal findings are counted, so a third volume with
+// subtractFindings returns the newFindings that are not among oldFindings. Equal findings are counted, so a third volume with
 // the same name is a new fault even if the old object already had two.
-func introducedFindings(newFindings, oldFindings []Finding) []Finding {
+func subtractFindings(newFindings, oldFindings []Finding) []Finding {
 	oldCounts := make(map[faultIdentity]int, len(oldFindings))
 	for _, f := range oldFindings {
 		oldCounts[f.identity()]++

@@ -22,7 +22,7 @@ const (
 // information.
 type Needs int
 
-// The values of Needs. Each value includes the needs that are listed before it.
+// The values of Needs. A rule that needs several of these things declares the one that is listed last.
 const (
 	// NeedsManifests is the default.
 	NeedsManifests Needs = iota
@@ -31,12 +31,12 @@ const (
 	// NeedsState is for a rule that depends on the state of a running system: a resource's status, the state of Kafka that the
 	// operator has published (package facts), or whether cert-manager is available (Options.NoCertificates).
 	NeedsState
-	// NeedsDeletion is for a rule about a deletion.
+	// NeedsDeletion is for a rule that checks a request to delete an object.
 	NeedsDeletion
 )
 
-// Reads is how much of an object a rule's findings depend on. `sluice validate` also checks incomplete manifests, such
-// as patches and templates, and reports only the findings that hold however the manifest is completed.
+// Reads says to which partial manifests `sluice validate` applies a rule. A partial manifest is a patch, which omits fields,
+// or a template, which has placeholders. Only findings that stay true however the manifest is completed may be reported.
 type Reads int
 
 // The values of Reads.
@@ -44,8 +44,9 @@ const (
 	// ReadsObject is the default. The rule needs a complete manifest.
 	ReadsObject Reads = iota
 	// ReadsSection is for a rule that reads only the section that it reports on, such as one listener. The rule is skipped for
-	// a patch, in which the section may be incomplete. It still applies to a template whose placeholders are in other sections.
+	// a patch, which may omit parts of that section. It still applies to a template whose placeholders are in other sections.
 	ReadsSection
-	// ReadsValue is for a rule whose findings hold whatever else the object has. The rule applies to a partial manifest.
+	// ReadsValue is for a rule whose findings do not depend on the rest of the object, such as a check of a single value. The
+	// rule applies to both patches and templates.
 	ReadsValue
 )

@@ -9,7 +9,7 @@ import (
 )
 
 // A Kafka and its node pools can be applied in any order, so a fault in their combination may disappear with the next object.
-// Such faults only cause warnings until the operator has reconciled the Kafka, which is then called settled.
+// Such faults only cause warnings until the operator has reconciled the Kafka.
 
 // Settle turns the refusals that depend on another object (Finding.Joining) into warnings, in place, unless allObjectsApplied
 // is true. Callers usually get that argument from Settled.

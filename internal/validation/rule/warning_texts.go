@@ -67,7 +67,7 @@ func (r Result) limitedWarnings() []Finding {
 	if len(r.Warnings) <= maxWarnings {
 		return r.Warnings
 	}
-	// Warnings about deleted records come first, so that they are among the ten that are shown.
+	// Warnings about changes that make Kafka delete records come first, so that they are among the ten that are shown.
 	warnings := slices.SortedStableFunc(slices.Values(r.Warnings), func(a, b Finding) int { return cmp.Compare(len(b.Losses), len(a.Losses)) })
 	return append(warnings[:maxWarnings-1], summarizeOmittedWarnings(warnings[maxWarnings-1:]))
 }

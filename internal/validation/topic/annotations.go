@@ -29,7 +29,8 @@ var annotationValue = rule.Rule[input]{
 
 func checkAnnotationValue(in input) []rule.Finding {
 	found := rule.CheckChoices(in.topic.Annotations, annotationChoices, strings.EqualFold)
-	// Sluice treats a value such as "False" as unmanaged, but Strimzi recognizes only the exact text "false".
+	// For a value such as "False", Sluice does not manage the topic, so Managed is false. Strimzi recognizes only the exact
+	// text "false", so its Topic Operator would still manage the topic.
 	if value := in.topic.Annotations[apiv1.AnnotationManaged]; !in.topic.Managed() && effective.MayBeManaged(in.topic) {
 		found = append(found, rule.Finding{
 			Path: rule.AnnotationPath(apiv1.AnnotationManaged), Element: apiv1.AnnotationManaged, Value: value,

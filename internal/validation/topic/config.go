@@ -77,8 +77,8 @@ func checkInvalidConfigValue(in input) []rule.Finding {
 			continue
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
-		// A Kafka-compatible service has its own valid values. For example, Redpanda accepts -1 for segment.ms, and none for
-		// compression.type.
+		// An external cluster may be a Kafka-compatible product or cloud service, which has its own valid values. For example,
+		// Redpanda accepts -1 for segment.ms, and none for compression.type.
 		if in.related.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
 			f.Severity, f.Message = rule.Warn, "Apache Kafka rejects this value, but a service may accept it: "+f.Message
 		}
@@ -99,7 +99,8 @@ var unknownConfig = rule.Rule[input]{
 func checkUnknownConfig(in input) []rule.Finding {
 	knowsAllConfigs := in.knowsSupportedConfigs()
 	unmanagedConfigs := topicplan.UnmanagedOptions(in.topic)
-	return in.unknownConfigFindings(in.configKeys, in.versions.Open, func(key string) rule.Finding {
+	onlySimilar := in.versions.Open // an unknown Kafka version may have more configs, so report only likely typos
+	return in.unknownConfigFindings(in.configKeys, onlySimilar, func(key string) rule.Finding {
 		f := rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(in.topic.Spec.Config[key])}
 		if _, isUnmanaged := slices.BinarySearch(unmanagedConfigs, strings.ToLower(key)); knowsAllConfigs && !isUnmanaged &&
 			in.opts.Alterable.Allows(key) {
@@ -139,7 +140,8 @@ func (in input) unknownConfigFindings(
 		f := newFinding(name)
 		// No supported Kafka version has this config or a similar one, so the name is probably not a typo. The cluster's image
 		// may have a Kafka with additional configs.
-		if fix == "" && kafkaoption.VersionsOf("").Unknown(kafkaoption.TopicOptions, name) {
+		allVersions := kafkaoption.VersionsOf("")
+		if fix == "" && allVersions.Unknown(kafkaoption.TopicOptions, name) {
 			f.Severity = rule.Warn
 		}
 		if in.related.External {

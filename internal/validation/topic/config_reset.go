@@ -18,9 +18,10 @@ var unlistedConfigReset = rule.Rule[input]{
 }
 
 // checkUnlistedConfigReset warns if an update removes a config from sluice.dev/unmanaged-config or sluice.dev/kept-config
-// without adding it to spec.config. These annotations list the configs that Sluice leaves unchanged in Kafka. Once a config is
-// neither listed nor in the spec, Sluice resets it. The rule does not refuse, because this is also how users reset a config on
-// purpose.
+// without adding it to spec.config. Both annotations list configs that Sluice does not reset in Kafka. The user writes
+// unmanaged-config. Sluice itself writes kept-config, for example for the configs that a topic had before Sluice managed it.
+// Once a config is neither listed nor in the spec, Sluice resets it. The rule does not refuse, because this is also how users
+// reset a config on purpose.
 func checkUnlistedConfigReset(in input) []rule.Finding {
 	if in.old == nil || !in.topic.Managed() {
 		return nil

@@ -30,6 +30,10 @@ func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result
 
 // checkProtectedDeletion refuses to delete a KafkaTopic if that could delete a protected topic in Kafka. Several KafkaTopics
 // can name the same topic. The "protector" is the KafkaTopic among them that has sluice.dev/deletion-policy: protect.
+// Deleting one of the other KafkaTopics is refused, too, if Strimzi may manage the topic.
+//
+// ClaimedName is the name of the topic that a KafkaTopic already manages (status.topicName), or else the name that its spec
+// asks for.
 func checkProtectedDeletion(in input) []rule.Finding {
 	t := in.topic
 	if !effective.MayBeManaged(t) || t.DeletionTimestamp != nil {
@@ -40,6 +44,8 @@ func checkProtectedDeletion(in input) []rule.Finding {
 	case protector == t:
 		f.Path, f.Value = rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), apiv1.DeletionPolicyProtect
 		f.Message = fmt.Sprintf("the topic %s is protected from deletion: to delete it with all its records, first remove this annotation in a separate change", t.ClaimedName())
+		// The annotation has a spelling such as "False", which Sluice honors, but Strimzi does not, and would delete the
+		// topic.
 		if !t.Managed() {
 			f.Message += fmt.Sprintf(`; to keep the topic, first write %s: "false" in lowercase`, apiv1.AnnotationManaged)
 		}

@@ -18,7 +18,11 @@ var duplicateTopic = rule.Rule[input]{
 }
 
 // checkDuplicate refuses a second managed KafkaTopic for the same topic, because the two would undo each other's changes. An
-// unmanaged duplicate is allowed, because that is how a topic is handed over to another resource.
+// unmanaged duplicate is allowed, because that is how a topic is handed over to another resource. A user who wants
+// to replace one KafkaTopic with another must make the obsolete one unmanaged before deleting it, or the topic is deleted too.
+//
+// ClaimedName is the name of the topic that a KafkaTopic already manages (status.topicName), or else the name that its spec
+// asks for.
 func checkDuplicate(in input) []rule.Finding {
 	if !effective.MayBeManaged(in.topic) {
 		return nil

@@ -42,7 +42,7 @@ type topicUpdate struct {
 	input
 	// duplicates are the other resources that name the same topic, oldest first.
 	duplicates []*apiv1.KafkaTopic
-	// expectedLosses are the losses that the update causes.
+	// expectedLosses are the losses that the update causes under the operator that is expected to manage the topic.
 	expectedLosses []loss.Change
 	// comparedWithKafka reports that expectedLosses come from a comparison with the topic's configs in Kafka, and not with the
 	// old resource.
@@ -146,9 +146,9 @@ func (in input) omittedConfigHandling(config string) configHandling {
 	return configResetUnlessTakenOver
 }
 
-// mayBeAvoidedByTakeover reports whether a loss comes from resetting a config that Sluice may keep instead. Sluice keeps the
+// sluiceMayKeepConfig reports whether a loss comes from resetting a config that Sluice may keep instead. Sluice keeps the
 // config if this change makes it take over an existing topic.
-func (in input) mayBeAvoidedByTakeover(c loss.Change) bool {
+func (in input) sluiceMayKeepConfig(c loss.Change) bool {
 	return c.To.Source == effective.Inherited && in.omittedConfigHandling(c.Config) == configResetUnlessTakenOver
 }
 
@@ -160,11 +160,11 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[topicUpdate] {
 				continue
 			}
 			condition := ""
-			if u.mayBeAvoidedByTakeover(c) {
+			if u.sluiceMayKeepConfig(c) {
 				condition = ", unless Sluice keeps the value because it takes the topic over"
 			}
 			consequence := c.Consequence()
-			if u.isProtectedByController() {
+			if u.isProtectedBySluiceController() {
 				consequence = "Sluice holds this change back if it would delete records, because the topic is protected"
 			}
 			return []rule.Finding{{

@@ -73,6 +73,7 @@ var topicRenamed = rule.Rule[input]{
 	Check:          checkRenamed,
 }
 
+// checkRenamed compares the topic name that the spec asks for (EffectiveName) with the name of the existing topic.
 func checkRenamed(in input) []rule.Finding {
 	name, existingName := in.topic.EffectiveName(), in.currentStatus().TopicName
 	if existingName == "" || existingName == name {
@@ -125,6 +126,7 @@ func checkMetricCollision(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: in.namePath(), Value: name,
+		// ClaimedName is the name of the other resource's existing topic, or its EffectiveName if it has no topic yet.
 		Message: fmt.Sprintf("conflicts with topic %s of KafkaTopic %s, because Kafka's metrics cannot tell '.' from '_': choose another name",
 			other.ClaimedName(), qualifiedName(other)),
 	}}

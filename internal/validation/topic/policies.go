@@ -15,6 +15,7 @@ var policyRules = []rule.Rule[policyInput]{
 	policyRule("policy-partitions", policy.Partitions, "The number of partitions is outside the limits of a policy."),
 	policyRule("policy-replicas", policy.Replicas, "The replication factor is outside the limits of a policy."),
 	policyRule("policy-config", policy.Config, "The effective value of a topic config is outside the limits of a policy, or cannot be determined."),
+	// A topic is managed unless its KafkaTopic has strimzi.io/managed: "false".
 	policyRule("policy-protection", policy.Protection, "A policy requires the topic to be managed, and to have `sluice.dev/deletion-policy: protect`. "+
 		"To lift the protection, first add the topic to the policy's `except` list."),
 	policyRule("policy-budget", policy.Budget, "The topics of the namespace would have more partitions than the budget of a policy."),

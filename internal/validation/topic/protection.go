@@ -17,8 +17,19 @@ import (
 //   - A "loss" is a config change that can make Kafka delete records, such as a shorter retention.
 //   - "Duplicates" are other KafkaTopics that name the same topic in Kafka.
 //   - The "protector" is the KafkaTopic that has the annotation: the validated resource or one of its duplicates.
-//   - A cluster is "guarded" (Related.Guarded) if only Sluice's topic controller writes to its topics. That controller checks
-//     for losses itself. Strimzi's Topic Operator does not, so the rules are stricter wherever Strimzi may write.
+//   - A "takeover" happens when an operator starts to apply a KafkaTopic to a topic that already exists. Strimzi then resets
+//     the configs that the spec lacks, which can be a loss. Sluice keeps these configs.
+//
+// Sluice's topic controller checks for losses itself. Strimzi's Topic Operator does not, so the rules are stricter wherever
+// Strimzi may write to the topics.
+//
+// A loss can depend on config values that are unknown. It is "possible" if it cannot be ruled out, "likely" if it happens with
+// Kafka's built-in defaults in place of the unknown defaults, and "evident" if it is likely and the config's old and new values
+// are both known. topicUpdate.expectedLosses assumes one operator, whereas possibleLosses also considers Strimzi.
+//
+// KafkaTopic.EffectiveName is the topic name that the spec asks for. ClaimedName differs only after an attempt to rename the
+// topic, when it is still the existing topic's name. KafkaTopic.Managed says whether Sluice may apply a resource. It differs
+// from effective.MayBeManaged only for a spelling such as strimzi.io/managed: "False", which Strimzi does not recognize.
 
 // ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic. Package kafka has
 // a rule with the same name for changes of a Kafka.
@@ -63,9 +74,9 @@ func findProtector(preferred *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *api
 	return nil
 }
 
-// isProtectedByController reports whether, after this update, Sluice's topic controller will itself hold back changes that
-// delete records. It does so if the topic is still protected and the cluster is guarded.
-func (u topicUpdate) isProtectedByController() bool {
+// isProtectedBySluiceController reports whether, after this update, Sluice's topic controller will itself hold back changes
+// that delete records. It does so if the topic is still protected and no other operator writes to it.
+func (u topicUpdate) isProtectedBySluiceController() bool {
 	return u.related.Guarded() && findProtector(u.topic, u.duplicates) != nil
 }
 
@@ -79,7 +90,7 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 		protector = findProtector(u.topic, u.duplicates)
 	case protector == nil:
 		// The topic was not protected before the update.
-	case !u.isProtectedByController():
+	case !u.isProtectedBySluiceController():
 		// Nothing checks the change after admission, so every possible loss is refused.
 		changes = u.possibleLosses(u.old, u.topic)
 	case u.refersToSameTopic() && !statusShowsNotApplied(u.old):
@@ -95,7 +106,7 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 	// because pausing is how a user prevents such a loss.
 	if u.comparedWithKafka && !apiv1.Paused(u.topic) && (u.old == nil || mayWriteRetentionConfigs(u.old, u.topic)) {
 		for _, c := range u.expectedLosses {
-			if !u.mayBeAvoidedByTakeover(c) && (c.Evident() || !u.isProtectedByController()) &&
+			if !u.sluiceMayKeepConfig(c) && (c.Evident() || !u.isProtectedBySluiceController()) &&
 				!slices.ContainsFunc(changes, hasSameCauseAs(c)) {
 				changes = append(changes, c)
 			}

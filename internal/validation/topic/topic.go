@@ -25,6 +25,8 @@ type input struct {
 }
 
 func newInput(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) input {
+	// An external cluster can have its own list of the topic configs that Sluice may alter, which replaces the operator's
+	// list.
 	if related.Alterable != nil {
 		opts.Alterable = *related.Alterable
 	}
@@ -61,13 +63,15 @@ var rules = []rule.Rule[input]{
 // policies, can still refuse such a KafkaTopic.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	in := input{topic: topic, old: old, related: related, opts: opts}
-	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
+	isUpdate := old != nil
+	newFaults := rule.Changes(topic, old, isUpdate, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
 		if !effective.MayBeManaged(topic) {
 			rule.OnlyWarn(found)
 		}
 		return found
-	}).With(append(checkIrreversible(in), checkPolicies(in)...))
+	})
+	return newFaults.With(append(checkIrreversible(in), checkPolicies(in)...))
 }
 
 //go:embed examples

@@ -25,7 +25,7 @@ var configNotApplied = rule.Rule[input]{
 // managed.
 func checkConfigNotApplied(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	// Only names that look like typos are reported if Sluice may not know the Kafka version (versions.Open), or if the cluster
+	// Only names that look like typos are reported if Sluice may not know the Kafka version, or if the cluster
 	// is external. An external cluster may be a Kafka-compatible service with configs of its own, which Sluice adds to this
 	// annotation when it starts to manage a topic.
 	found := in.unknownConfigFindings(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
