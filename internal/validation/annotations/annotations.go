@@ -135,7 +135,7 @@ func checkMisplaced(in input, e entry) string {
 		if strings.EqualFold(strings.TrimSpace(e.value), apiv1.DeletionPolicyDelete) {
 			return ""
 		}
-		return `has no effect, because a PVC has only the value "delete": to protect the disks, set "protect" on the Kafka`
+		return `has no effect, because the only value accepted on a PVC is "delete": to protect the disks, set "protect" on the Kafka`
 	case slices.Contains(s.kinds, in.kind) && e.templatePath != nil:
 		return "has no effect in a template: move it to metadata.annotations of the " + in.kind
 	case slices.Contains(s.kinds, in.kind):

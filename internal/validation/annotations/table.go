@@ -58,7 +58,7 @@ var settings = []setting{
 	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
 	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, explainNoEffect: warnIfTopicOperatorCannotBeChosen},
 	{key: apiv1.AnnotationSluiceRebalance, kinds: onKafka, explainNoEffect: warnIfSluiceRunsKafka(
-		"Sluice runs this Kafka: remove it, and choose the moves with " + apiv1.AnnotationAutoRebalance)},
+		"Sluice runs this Kafka: remove this annotation, and choose when Sluice rebalances with " + apiv1.AnnotationAutoRebalance)},
 	{key: apiv1.AnnotationAutoRebalance, kinds: onKafka, explainNoEffect: warnIfAutoRebalanceCannotRun},
 	{key: apiv1.AnnotationRebalanceRequest, kinds: onKafka, explainNoEffect: warnUnlessSluiceMovesReplicas},
 	{key: apiv1.AnnotationRebalanceApprove, kinds: onKafka, explainNoEffect: warnUnlessSluiceMovesReplicas},
@@ -104,7 +104,7 @@ var settings = []setting{
 	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: onKindsWithVolumes},
 	// AnnotationRollVolumes lets Sluice restart pods when their per-node volumes change.
 	{key: apiv1.AnnotationRollVolumes, kinds: onKindsWithVolumes, allowedValues: rule.TrueOrFalse,
-		explainNoEffect: warnIfSluiceRunsKafka("Sluice runs this Kafka, and always restarts a node whose volumes change: remove it")},
+		explainNoEffect: warnIfSluiceRunsKafka("Sluice runs this Kafka, and always restarts a node whose volumes change: remove this annotation")},
 	{key: apiv1.AnnotationDeletePodAndPVC, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationManualRollingUpdate, kinds: []string{kindPod}},
 	// AnnotationStart keeps the Kafka process in a pod from starting, or lets a controller start without a metadata log.
@@ -146,7 +146,7 @@ const (
 )
 
 func warnUnlessSluiceRunsKafka(in input, _ string) string {
-	return noEffectIf(!in.kafka.HandedOver(), "Sluice does not run this Kafka: remove it")
+	return noEffectIf(!in.kafka.HandedOver(), "Sluice does not run this Kafka: remove this annotation")
 }
 
 func warnIfSluiceRunsKafka(why string) func(input, string) string {
@@ -178,7 +178,8 @@ func warnUnlessSluiceMovesReplicas(in input, _ string) string {
 func warnIfAutoRebalanceCannotRun(in input, value string) string {
 	why := warnUnlessSluiceMovesReplicas(in, value)
 	if why == "" && !in.kafka.HandedOver() && autorebalance.Enabled(in.kafka, apiv1.ModeImbalance) {
-		return "the mode imbalance has no effect beside Strimzi: remove that mode, and request rebalances with " + apiv1.AnnotationRebalanceRequest
+		return `the mode "imbalance" has no effect if Strimzi runs the cluster: remove that mode, and request rebalances with ` +
+			apiv1.AnnotationRebalanceRequest
 	}
 	return why
 }
@@ -247,7 +248,7 @@ func NeedsKafka(t *apiv1.KafkaTopic) bool {
 // warnIfStrimziRunsRebalance warns about an annotation on a KafkaRebalance whose cluster Sluice does not run.
 func warnIfStrimziRunsRebalance(in input, _ string) string {
 	return noEffectIf(in.kind == apiv1.KindKafkaRebalance && in.kafka != nil && !in.kafka.HandedOver(),
-		"Sluice runs the KafkaRebalances only of its own clusters, and Strimzi ignores this annotation: remove it")
+		"Sluice runs a KafkaRebalance only if it also runs the cluster, and Strimzi ignores this annotation: remove it")
 }
 
 // warnIfTemplateOrStrimziRebalance is like warnIfStrimziRunsRebalance, but also warns about an annotation on a KafkaRebalance

@@ -12,9 +12,8 @@ var allowedAnnotationValues = []rule.Choice{
 	{Annotation: apiv1.AnnotationSluiceManaged, Values: rule.TrueOrFalse, Otherwise: "Sluice does not run this Kafka"},
 	{Annotation: apiv1.AnnotationSluiceTopics, Values: rule.TrueOrFalse, Otherwise: "Sluice does not manage the topics"},
 	{Annotation: apiv1.AnnotationSluiceRebalance, Values: rule.TrueOrFalse, Otherwise: "no replicas are moved when Strimzi scales this Kafka"},
-	// With an unknown engine, Sluice does not change replication factors itself, and can only use a Cruise Control URL.
-	{Annotation: apiv1.AnnotationRebalanceEngine, Values: []string{apiv1.EngineBuiltin, apiv1.EngineCruiseControl}, Otherwise: "replication factors change only through " + apiv1.AnnotationCruiseControlURL},
-	{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, Otherwise: "it does not have traffic measured"},
+	{Annotation: apiv1.AnnotationRebalanceEngine, Values: []string{apiv1.EngineBuiltin, apiv1.EngineCruiseControl}, Otherwise: "Sluice does not use its built-in engine, and can change replication factors only through " + apiv1.AnnotationCruiseControlURL},
+	{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, Otherwise: "this annotation does not turn on traffic measurement"},
 	{Annotation: apiv1.AnnotationKeepBalanced, Values: rule.TrueOrFalse, Otherwise: "leaders are not kept balanced"},
 	{Annotation: apiv1.AnnotationRollVolumes, Values: rule.TrueOrFalse, Otherwise: "no pod is restarted for its volumes"},
 }

@@ -43,7 +43,7 @@ func checkAuthorization(in input) []rule.Finding {
 		// open a running cluster to all clients.
 		f.Severity = rule.Refuse
 		f.Message = fmt.Sprintf("clients would not be restricted, because the connections between nodes would not be encrypted: remove the annotation %s, "+
-			"or first spec.kafka.authorization", apiv1.AnnotationEncryption)
+			"or first remove spec.kafka.authorization", apiv1.AnnotationEncryption)
 	default:
 		return nil
 	}
@@ -68,7 +68,7 @@ func checkSuperUser(in input) []rule.Finding {
 		case strings.ContainsFunc(name, func(r rune) bool { return r == ';' || unicode.IsControl(r) }):
 			f.Severity, f.Message = rule.Refuse, "must be one user, without ';': add an item to the list for each user"
 		case prefixed:
-			f.Message = fmt.Sprintf("the operator adds User: itself: write %s", rest)
+			f.Message = fmt.Sprintf(`the operator adds the prefix "User:" itself: write %s`, rest)
 		default:
 			f.Message = in.explainSuperUserMismatch(name)
 		}

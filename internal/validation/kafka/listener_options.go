@@ -93,7 +93,7 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: rule.FieldIsSet, Forbidden: true,
-			Message: "a listener without TLS shows no certificate: set tls: true, or remove this option",
+			Message: "a listener without TLS presents no certificate: set tls: true, or remove this option",
 		})
 	}
 	return found

@@ -40,7 +40,7 @@ func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
 		if !ok {
 			release, _, _ = configdef.ReleaseOf(configdef.Latest())
 		}
-		return fmt.Sprintf("must be a minor version of Kafka with a number, as in %s; leave it out for the latest one",
+		return fmt.Sprintf("must be a minor version of Kafka, optionally followed by -IV and a number, as in %s; leave it out for the latest one",
 			release.LatestMetadataVersion())
 	}
 	release, _, ok := configdef.ReleaseOf(kafkaVersion)

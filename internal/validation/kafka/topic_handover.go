@@ -84,7 +84,7 @@ func describeHandoverRisk(t *apiv1.KafkaTopic, underSluice effective.Cluster, is
 	case t.DeletionTimestamp != nil:
 		return "delete the topic of %s, whose deletion is not finished: first wait until the resource is gone"
 	case !t.Managed():
-		return `manage %s, because it accepts ` + apiv1.AnnotationManaged + `: "false" only in lowercase: first correct the annotation`
+		return `manage %s, because Strimzi accepts ` + apiv1.AnnotationManaged + `: "false" only in lowercase: first correct the annotation`
 	case mayHavePendingChange:
 		return "apply %s, which is paused or not ready, so a change may be pending or held back: first make the resource ready"
 	}

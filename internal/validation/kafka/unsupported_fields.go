@@ -45,7 +45,7 @@ var unsupportedKafkaFields = func() []unsupportedField[*apiv1.Kafka] {
 		{field.NewPath("spec", "kafka", "authorization", "type"), func(k *apiv1.Kafka) bool {
 			return isSet(k.Spec.Kafka.Authorization) && brokerconfig.AuthorizationOf(k).Type != brokerconfig.AuthorizationSimple
 		}, "clients are not restricted; use type: simple"},
-		kafka("brokerRackInitImage", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.BrokerRackInitImage }, "no container is needed to read the rack"),
+		kafka("brokerRackInitImage", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.BrokerRackInitImage }, "the image is not used, because Sluice needs no init container to find a broker's rack"),
 		kafka("jmxOptions", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.JMXOptions }, "no JMX port is opened"),
 		{field.NewPath("spec", "kafka", "metricsConfig"), func(k *apiv1.Kafka) bool {
 			return isSet(k.Spec.Kafka.MetricsConfig) && brokerpod.MetricsOf(k).Type != brokerpod.JMXExporter
@@ -62,7 +62,7 @@ var unsupportedKafkaFields = func() []unsupportedField[*apiv1.Kafka] {
 			"Sluice manages only the KafkaTopics in the namespace of the Kafka; move them there"},
 		{field.NewPath("spec", "maintenanceTimeWindows"), func(k *apiv1.Kafka) bool {
 			return isSet(k.Spec.MaintenanceTimeWindows) && !autorebalance.Enabled(k, apiv1.ModeImbalance)
-		}, "certificates are renewed at any time; keep this field only for the auto-rebalance mode imbalance, which heeds it"},
+		}, `certificates are renewed at any time; keep this field only to limit when the auto-rebalance mode "imbalance" runs`},
 		{field.NewPath("spec", "clientsCa", "type"), func(k *apiv1.Kafka) bool {
 			return decodeCertificateAuthority(k.Spec.ClientsCA).Type == "cert-manager.io"
 		},
@@ -110,7 +110,7 @@ var unsupportedTemplateFields = func() []unsupportedField[*apiv1.KafkaTemplate] 
 		part("perPodRoute", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.PerPodRoute }),
 		part("externalBootstrapIngress", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ExternalBootstrapIngress }),
 		part("perPodIngress", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.PerPodIngress }),
-		{field.NewPath("clusterCaCert"), func(t *apiv1.KafkaTemplate) bool { return isSet(t.ClusterCACert) }, "the Secret gets no other labels and annotations"},
+		{field.NewPath("clusterCaCert"), func(t *apiv1.KafkaTemplate) bool { return isSet(t.ClusterCACert) }, "the Secret does not get this template's labels and annotations"},
 		part("jmxSecret", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.JMXSecret }),
 		part("clusterRoleBinding", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ClusterRoleBinding }),
 	}

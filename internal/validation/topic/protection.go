@@ -168,7 +168,7 @@ func (u topicUpdate) refuseUnprotectWithOtherChanges() []rule.Finding {
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
-		Message: "this update lifts the protection together with other changes, while the topic may keep more records than this resource says: " +
+		Message: "this update lifts the protection together with other changes, while the topic in Kafka might retain more records than spec.config allows: " +
 			"keep the annotation, or remove it in a separate change",
 	}}
 }
