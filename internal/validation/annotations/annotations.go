@@ -75,6 +75,10 @@ func kindOf(object metav1.Object) string {
 	return ""
 }
 
+// fieldIsSet is the Finding.Value for a field that is set, but whose actual value must not be shown.
+// An empty Value would mean that the field is missing.
+const fieldIsSet = "given"
+
 // warnForEachEntry returns a check that warns about every entry for which the given function returns a message.
 func warnForEachEntry(check func(input, entry) string) func(input) []rule.Finding {
 	return func(in input) (found []rule.Finding) {
@@ -85,7 +89,7 @@ func warnForEachEntry(check func(input, entry) string) func(input) []rule.Findin
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.Element = f.Path.String() + "=" + e.value
 				if e.value != "" { // an empty value counts as not given: it may be the null with which a patch removes a key
-					f.Value = rule.FieldIsSet
+					f.Value = fieldIsSet
 				}
 				found = append(found, f)
 			}

@@ -114,7 +114,7 @@ func checkListenerAnonymous(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !isSet(l.Authentication) {
 			found = append(found, rule.Finding{
-				Path: listenersPath().Index(i), Element: l.Name, Value: rule.FieldIsSet,
+				Path: listenersPath().Index(i), Element: l.Name, Value: fieldIsSet,
 				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + brokerconfig.Anonymous,
 			})
 		}

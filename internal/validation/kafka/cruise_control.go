@@ -122,5 +122,5 @@ func checkCruiseControlUnused(in input) []rule.Finding {
 	default:
 		return nil
 	}
-	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: rule.FieldIsSet, Message: message}}
+	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: fieldIsSet, Message: message}}
 }

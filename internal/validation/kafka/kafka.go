@@ -16,6 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
+// fieldIsSet is the Finding.Value for a field that is set, but whose actual value does not matter.
+// An empty Value would mean that the field is missing.
+const fieldIsSet = "given"
+
 // input is what the rules for a Kafka read.
 type input struct {
 	// kafka is the validated Kafka, and old is its stored version, which is nil on creation.

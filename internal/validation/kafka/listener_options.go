@@ -92,7 +92,7 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	}
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: rule.FieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: fieldIsSet, Forbidden: true,
 			Message: "a listener without TLS presents no certificate: set tls: true, or remove this option",
 		})
 	}
@@ -128,7 +128,7 @@ func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[str
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: rule.FieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: fieldIsSet, Forbidden: true,
 			Message: fmt.Sprintf("only for listeners of type %s, and this one has type %s: remove this option, or change the type", words.OneOf(o.types), l.Type),
 		})
 	}

@@ -25,7 +25,7 @@ func checkMaintenanceWindow(in input) []rule.Finding {
 	for _, problem := range maintenance.Of(in.kafka).Problems {
 		found = append(found, rule.Finding{
 			// The problem's text identifies the finding, so that an update warns only about problems that are new.
-			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: rule.FieldIsSet, Message: "never opens, because " + problem,
+			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: fieldIsSet, Message: "never opens, because " + problem,
 		})
 	}
 	return found

@@ -29,7 +29,7 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String(), Value: rule.FieldIsSet, Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String(), Value: fieldIsSet, Forbidden: true, Message: f.Message,
 		})
 	}
 	return found
@@ -57,7 +57,7 @@ func InsecureFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String() + " " + f.Message, Value: rule.FieldIsSet, Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String() + " " + f.Message, Value: fieldIsSet, Forbidden: true, Message: f.Message,
 		})
 	}
 	return found

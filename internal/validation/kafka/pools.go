@@ -32,7 +32,7 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	found := slices.Concat(checkBrokerHosts(k, pools), checkJBODMetadataVersion(k, pools))
 	if k.Spec.CruiseControl != nil && brokers == 1 { // Strimzi checks this in CruiseControlMetricsReporter
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: rule.FieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: fieldIsSet, Forbidden: true,
 			Message: "Cruise Control needs two brokers, and the node pools have one: add a broker, or remove this field",
 		})
 	}

@@ -103,7 +103,7 @@ func checkQuotas(k *apiv1.Kafka) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "quotas", "minAvailableRatioPerVolume"), Element: "quotas", Value: rule.FieldIsSet, Forbidden: true,
+		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "quotas", "minAvailableRatioPerVolume"), Element: "quotas", Value: fieldIsSet, Forbidden: true,
 		Message: "minAvailableBytesPerVolume is set, too: keep one of them",
 	}}
 }

@@ -116,7 +116,7 @@ func checkUserOperator(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "entityOperator", "userOperator"), Value: rule.FieldIsSet,
+		Path: field.NewPath("spec", "entityOperator", "userOperator"), Value: fieldIsSet,
 		Message: "Sluice does not start the user operator, but creates the Secrets for it: start it yourself, as docs/guides/tls.md describes",
 	}}
 }

@@ -133,7 +133,7 @@ func checkUnsupported[T any](table []unsupportedField[T], obj T, element string,
 			effect += "; remove this field"
 		}
 		found = append(found, rule.Finding{
-			Path: path, Element: element + " " + u.path.String(), Value: rule.FieldIsSet,
+			Path: path, Element: element + " " + u.path.String(), Value: fieldIsSet,
 			Message: "not supported on clusters that Sluice runs: " + effect,
 		})
 	}
@@ -177,7 +177,7 @@ func checkCruiseControlNotStarted(in input) []rule.Finding {
 		fix = "autoRebalance works, and all other fields here are ignored"
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: rule.FieldIsSet,
+		Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: fieldIsSet,
 		Message: "Sluice does not start Cruise Control, and " + instead + ": " + fix,
 	}}
 }

@@ -18,10 +18,6 @@ const (
 	Refuse
 )
 
-// FieldIsSet is the Finding.Value for a field that is set, but whose actual value is irrelevant or must not be shown. An empty
-// Value would mean that the field is missing.
-const FieldIsSet = "given"
-
 // Finding is one fault that a rule found in an object.
 type Finding struct {
 	// Rule is the rule's stable name, such as "topic-name-illegal".
