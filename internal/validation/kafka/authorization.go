@@ -35,13 +35,15 @@ func checkAuthorization(in input) []rule.Finding {
 	switch {
 	case in.cannotGetCertificates():
 		f.Severity = rule.Refuse
+		// For example: "needs certificates, but cert-manager is not installed: install it, or remove
+		// spec.kafka.authorization".
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificates)
 	case in.kafka.Annotations[apiv1.AnnotationEncryption] == "false":
 		// Without encryption the nodes have no certificates, which authorization needs. Setting this annotation would therefore
 		// open a running cluster to all clients.
 		f.Severity = rule.Refuse
 		f.Message = fmt.Sprintf("clients would not be restricted, because the connections between nodes would not be encrypted: remove the annotation %s, "+
-			"or first spec.kafka.authorization", apiv1.AnnotationEncryption)
+			"or first remove spec.kafka.authorization", apiv1.AnnotationEncryption)
 	default:
 		return nil
 	}
@@ -66,7 +68,7 @@ func checkSuperUser(in input) []rule.Finding {
 		case strings.ContainsFunc(name, func(r rune) bool { return r == ';' || unicode.IsControl(r) }):
 			f.Severity, f.Message = rule.Refuse, "must be one user, without ';': add an item to the list for each user"
 		case prefixed:
-			f.Message = fmt.Sprintf("the operator adds User: itself: write %s", rest)
+			f.Message = fmt.Sprintf(`the operator adds the prefix "User:" itself: write %s`, rest)
 		default:
 			f.Message = in.explainSuperUserMismatch(name)
 		}
@@ -112,7 +114,7 @@ func checkListenerAnonymous(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !isSet(l.Authentication) {
 			found = append(found, rule.Finding{
-				Path: listenersPath().Index(i), Element: l.Name, Value: "given",
+				Path: listenersPath().Index(i), Element: l.Name, Value: fieldIsSet,
 				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + brokerconfig.Anonymous,
 			})
 		}
