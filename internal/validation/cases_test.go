@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-// TestEachSampleManifestGetsItsListedRefusalsAndWarnings runs every shared admission case directly against the rules, without a webhook.
-func TestEachSampleManifestGetsItsListedRefusalsAndWarnings(t *testing.T) {
+// TestSampleManifestsGetTheExpectedRefusalsAndWarnings runs every shared admission case directly against the rules, without a webhook.
+func TestSampleManifestsGetTheExpectedRefusalsAndWarnings(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {

@@ -432,7 +432,7 @@ func TestKafkaConnectUpdateIsRefusedOnlyForErrorsThatItIntroduces(t *testing.T) 
 }
 
 // The pod webhook and a controller list all KafkaConnects, and Sluice's CRD does not check the types of these fields.
-func TestConnectWithWrongFieldTypesCanStillBeDecoded(t *testing.T) {
+func TestKafkaConnectIsDecodedEvenIfFieldsHaveWrongTypes(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{`3`, `text`, `[3, null]`, `{plugins: 3, type: [], limits: text, -Xmx: {}}`} {
 		var spec []string

@@ -83,7 +83,7 @@ func TestKafkaWithCruiseControlGetsAWarningIfSluiceRunsTheCluster(t *testing.T) 
 	wantFindings(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
 }
 
-func TestKafkaRebalanceSettingIsReportedIfTheClustersRebalancerDoesNotSupportIt(t *testing.T) {
+func TestKafkaRebalanceGetsAFindingIfItsEngineLacksAFeature(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		spec                           apiv1.KafkaRebalanceSpec

@@ -38,7 +38,7 @@ func aboutListeners(r rule.Result) rule.Result {
 	return rule.Result{Refusals: slices.DeleteFunc(r.Refusals, isOther), Warnings: slices.DeleteFunc(r.Warnings, isOther)}
 }
 
-func TestALoadBalancerThatMayBeMoreOpenThanIntendedCausesAWarning(t *testing.T) {
+func TestWarningIsGivenWhenALoadBalancerMayBePublicByMistake(t *testing.T) {
 	t.Parallel()
 	const everywhere = `"bootstrap": {"annotations": ` + isInternal + `}, "perBrokerAnnotationsTemplate": ` + isInternal
 	for name, tc := range map[string]struct {

@@ -358,7 +358,7 @@ func TestInvalidKafkaRebalancesAreReported(t *testing.T) {
 }
 
 // The advice depends on which operator manages the topic.
-func TestReplicationFactorChangeWarnsIfNothingCanMoveReplicas(t *testing.T) {
+func TestChangingTheReplicationFactorWarnsIfNoRebalanceEngineIsEnabled(t *testing.T) {
 	t.Parallel()
 	strimzis := func(k *apiv1.Kafka) {
 		k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
@@ -413,7 +413,7 @@ func TestReplicationFactorChangeWarnsIfNothingCanMoveReplicas(t *testing.T) {
 	}
 }
 
-func TestChangingAWorkingListenerToATypeThatSluiceWouldNotServeIsRefused(t *testing.T) {
+func TestListenerTypeChangeIsRefusedIfItWouldCloseTheListener(t *testing.T) {
 	t.Parallel()
 	withTypes := func(first, second, optIn string) *apiv1.Kafka {
 		k := kafka(bySluice)

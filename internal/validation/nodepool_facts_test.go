@@ -147,7 +147,7 @@ func TestShrinkingAStrimziNodePoolIsRefusedIfItsReplicasCannotBeMoved(t *testing
 	wantText(t, validation.ValidateDeletion(old, related), "hold 80 replicas")
 }
 
-func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *testing.T) {
+func TestZeroReplicaCountsDoNotMakeRemovalsSafeWhenStrimziRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 2, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1))
 	empty := &facts.Cluster{}
@@ -173,7 +173,7 @@ func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *tes
 	}
 }
 
-func TestRemovingAStrimziControllersMetadataVolumeWarnsEvenIfItHoldsNoReplicas(t *testing.T) {
+func TestRemovingTheKRaftMetadataVolumeWarnsWhenStrimziRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	both := roles(apiv1.RoleBroker, apiv1.RoleController)
 	emptied := observe(1, 0)

@@ -199,7 +199,7 @@ const (
 	scaleDown = "warn pool-scale-down spec.replicas"
 )
 
-func TestScaleDownWarnsAboutLeavingBrokersAndIsRefusedIfItCannotFinish(t *testing.T) {
+func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 	t.Parallel()
 	five := pool("a", 5, nodeIDs(0, 1, 2, 3, 4))
 	for name, tc := range map[string]struct {
@@ -438,7 +438,7 @@ func TestMovingTheMetadataLogToAnotherVolumeIsRefused(t *testing.T) {
 	}
 }
 
-func TestControllerCountIsReportedIfItChangesOrIsAnEvenNumber(t *testing.T) {
+func TestControllerCountIsRefusedOrWarnedAboutIfChangedOrEven(t *testing.T) {
 	t.Parallel()
 	three := pool("c", 3, roles("controller"))
 	silent := func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = nil }

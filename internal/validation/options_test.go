@@ -182,7 +182,7 @@ func TestInvalidAndUnknownBrokerConfigsAreReported(t *testing.T) {
 }
 
 // A custom image or a pending upgrade may bring a Kafka that has the config.
-func TestUnknownTopicConfigIsRefusedOnlyIfTheKafkaVersionIsCertain(t *testing.T) {
+func TestUnknownTopicConfigOnlyWarnsIfAnotherKafkaVersionMayRun(t *testing.T) {
 	t.Parallel()
 	running := func(version string) mod[apiv1.Kafka] { return func(k *apiv1.Kafka) { k.Status.KafkaVersion = version } }
 	for name, tc := range map[string]struct {

@@ -247,7 +247,7 @@ func TestInvalidVolumesAndMountsOfConnectWorkersAreReported(t *testing.T) {
 	}
 }
 
-func TestVolumeNamedLikeOneThatStrimziCreatesForASecretCausesAWarning(t *testing.T) {
+func TestVolumeGetsAWarningIfStrimziUsesItsNameForASecret(t *testing.T) {
 	t.Parallel()
 	const warned = "warn volume-name-reserved " + atVolume
 	connect := func(volumes ...apiv1.TemplatedVolume) apiv1.ConnectSpec {
@@ -277,7 +277,7 @@ func TestVolumeNamedLikeOneThatStrimziCreatesForASecretCausesAWarning(t *testing
 }
 
 // The rules check only a sample of the nodes, which must not change the node that the message names.
-func TestWarningNamesTheFirstNodeWhoseTemplatedSecretNameIsTooLong(t *testing.T) {
+func TestMessageMentionsTheFirstAffectedNodeWhenASecretNameGetsTooLong(t *testing.T) {
 	t.Parallel()
 	first := func(prefix int, text string) *apiv1.KafkaTemplate {
 		return template(secret("creds", strings.Repeat("a", prefix)+text))

@@ -28,16 +28,23 @@ type Source interface {
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
 	// Connect returns the KafkaConnect with that name; nil if it does not exist or is unknown.
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
-	// Cluster returns the node pools and the known state of the Kafka with that name, in the fields Pools, AllPools,
-	// SameSource, Observed and Live. kafka is that Kafka resource, or nil if it is unknown.
+	// Cluster returns the node pools and the known state of the Kafka with that name. kafka is that Kafka resource, or nil if
+	// it is unknown. Cluster sets these fields of the result:
+	//   - Pools, AllPools and SameSource: the node pools, whether they are complete, and whether they are in the Kafka's manifests.
+	//   - Observed: the state of Kafka that Sluice has published in a ConfigMap.
+	//   - Live: the topics as a running Kafka reports them to `sluice validate --bootstrap-server`.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
 	// Pools returns the node pools of a Kafka, and whether that list is complete. It is cheaper than Cluster.
 	Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error)
 	// Clusters returns the valid values for the object's label strimzi.io/cluster, so that a rule can suggest one for a typo.
 	// It returns nil if the label already names an existing Kafka.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns what the rules need to know about a topic's cluster, in the fields Topics, External, ReplicasEngine,
-	// Alterable, OldKafka, Live, Policies and BudgetUsed.
+	// Topics returns what the rules need to validate one KafkaTopic. It sets these fields of the result:
+	//   - Topics: the KafkaTopics whose topic names equal or collide with this topic's name.
+	//   - External, ReplicasEngine and Alterable: whether Kafka runs outside of Kubernetes, and what Sluice may change there.
+	//   - OldKafka: the previous version of the Kafka resource, if it is changed together with the topic.
+	//   - Live: the topics as a running Kafka reports them.
+	//   - Policies and BudgetUsed: the organization's topic policies, and how much of their partition limits is in use.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
@@ -105,10 +112,11 @@ func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, ka
 	switch {
 	case published == nil:
 	case published.ExpiresAt == nil:
-		if kafka == nil || kafka.HandedOver() {
+		if kafka == nil || kafka.HandedOver() { // HandedOver means that Sluice runs the cluster instead of Strimzi
 			related.Observed = published
 		}
 	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).Owner() == moves.SluiceBesideStrimzi):
+		// SluiceBesideStrimzi means that Strimzi runs the cluster, and Sluice moves its replicas.
 		related.Monitored = published
 	}
 	return related, err

@@ -54,7 +54,7 @@ func TestRuleNamesAreUnique(t *testing.T) {
 }
 
 // A rule with checks for several kinds would otherwise lose the properties that one of the other checks declares.
-func TestOnlyRuleDefinitionsWithASummarySetEnforcementProperties(t *testing.T) {
+func TestSharedRuleHasItsPropertiesWhereItsSummaryIsDefined(t *testing.T) {
 	t.Parallel()
 	for _, r := range slices.Concat(kafkarules.Rules(), nodepool.Rules(), topicrules.Rules(), rebalance.Rules(), volumes.Rules()) {
 		if r.Summary == "" && (r.StopsCluster || r.AlwaysEnforced != "" || r.Reads != rule.ReadsObject) {

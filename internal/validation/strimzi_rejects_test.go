@@ -161,7 +161,7 @@ func TestNewBrokerWithoutAnIngressHostCausesAWarning(t *testing.T) {
 	wantText(t, scale(3), "has no host for broker 2")
 }
 
-func TestNodePoolSettingIsRefusedOnlyIfTheResponsibleOperatorCannotApplyIt(t *testing.T) {
+func TestNodePoolIsRefusedOnlyIfItsResourcesOrStorageCannotWork(t *testing.T) {
 	t.Parallel()
 	const (
 		zero  = "resources: {requests: {cpu: 0}}"
@@ -198,7 +198,7 @@ func TestNodePoolSettingIsRefusedOnlyIfTheResponsibleOperatorCannotApplyIt(t *te
 	}
 }
 
-func TestTopicWithMoreReplicasThanBrokersWarnsIfAllPoolsAreKnown(t *testing.T) {
+func TestTopicGetsAWarningIfItHasMoreReplicasThanBrokers(t *testing.T) {
 	t.Parallel()
 	related := rule.Related{Pools: []apiv1.KafkaNodePool{*pool("a", 1), *pool("b", 1)}, AllPools: true}
 	wantFindings(t, validation.Validate(topic(replicas(2)), nil, related, rule.Options{}))
@@ -207,7 +207,7 @@ func TestTopicWithMoreReplicasThanBrokersWarnsIfAllPoolsAreKnown(t *testing.T) {
 	wantFindings(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}))
 }
 
-func TestTopicOperatorCausesAWarningOnlyIfItWatchesAnotherNamespace(t *testing.T) {
+func TestSluiceWarnsThatItIgnoresTheWatchedNamespaceOfTheTopicOperator(t *testing.T) {
 	t.Parallel()
 	watching := func(namespace string) rule.Result {
 		k := kafka(bySluice, withSpec(t, "entityOperator: {topicOperator: {watchedNamespace: "+namespace+"}}"))

@@ -28,7 +28,7 @@ func threadPoolWarnings(config, from, to string, mods ...mod[apiv1.Kafka]) strin
 	return strings.Join(own.WarningTexts(), "\n")
 }
 
-func TestMoreThanDoublingOrHalvingAThreadPoolWarnsWithAnIntermediateSize(t *testing.T) {
+func TestWarningSuggestsASmallerStepWhenAThreadPoolIsResizedTooMuch(t *testing.T) {
 	t.Parallel()
 	const fetchers, io = "num.replica.fetchers", "num.io.threads"
 	for name, tc := range map[string]struct {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-func TestSwitchingToStrimzisTopicOperatorIsRefusedWhileAProtectedTopicHasUnappliedConfig(t *testing.T) {
+func TestHandoverToStrimziIsRefusedIfItWouldApplyARejectedTopicConfig(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		status  string

@@ -55,7 +55,7 @@ func TestVendorSpecificTopicConfigsAndValuesOnlyWarnOnAnExternalCluster(t *testi
 	}
 }
 
-func TestVendorSpecificTopicConfigsMarkedAsUnmanagedOrKeptGetNoWarning(t *testing.T) {
+func TestVendorConfigsCauseNoWarningWhenAnAnnotationPreservesThem(t *testing.T) {
 	t.Parallel()
 	const own = "confluent.placement.constraints"
 	external := rule.Related{External: true}
@@ -65,7 +65,7 @@ func TestVendorSpecificTopicConfigsMarkedAsUnmanagedOrKeptGetNoWarning(t *testin
 		"warn topic-option-left-alone metadata.annotations[sluice.dev/unmanaged-config]")
 }
 
-func TestTopicConfigThatStopsBeingUnmanagedGetsAWarningThatItWillBeReset(t *testing.T) {
+func TestWarningAnnouncesAResetWhenSluiceStartsManagingATopicConfig(t *testing.T) {
 	t.Parallel()
 	none, err := topicplan.ParseAlterable("NONE")
 	if err != nil {

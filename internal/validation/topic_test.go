@@ -200,7 +200,7 @@ func TestInvalidKafkaTopicsAreReported(t *testing.T) {
 	}
 }
 
-func TestDuplicateKafkaTopicIsRefusedWithTheNameOfTheOldestResource(t *testing.T) {
+func TestRefusalMentionsTheOldestKafkaTopicWhenSeveralManageOneTopic(t *testing.T) {
 	t.Parallel()
 	at := func(unix int64) mod[apiv1.KafkaTopic] {
 		return func(t *apiv1.KafkaTopic) { t.CreationTimestamp = metav1.Unix(unix, 0) }

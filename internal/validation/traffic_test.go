@@ -51,7 +51,7 @@ func TestInvalidSettingsForLeaderBalancingOrMaintenanceWindowsAreReported(t *tes
 	}
 }
 
-func TestInvalidTrafficAndLeadersOnlyAnnotationsOfARebalanceAreReported(t *testing.T) {
+func TestRebalanceAnnotationsAreCheckedForBadValuesAndConflicts(t *testing.T) {
 	t.Parallel()
 	const traffic, leaders, relieve = apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly, apiv1.AnnotationRelieve
 	refused, ignored := atAnnotation("refuse rebalance-leaders-only", leaders), atAnnotation("warn rebalance-traffic-ignored", traffic)

@@ -63,7 +63,7 @@ func TestOnlyTheExpectedRulesStillRefuseInWarnOnlyMode(t *testing.T) {
 	}
 }
 
-func TestWarnOnlyModeListsWouldBeRefusalsBeforeOtherWarnings(t *testing.T) {
+func TestDowngradedRefusalsComeFirstInWarnOnlyMode(t *testing.T) {
 	t.Parallel()
 	found := []rule.Finding{{Rule: "topic-partitions-range", Severity: rule.Refuse, Path: field.NewPath("z"), Message: "must be 1 or more"}}
 	for i := range 20 {

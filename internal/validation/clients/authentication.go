@@ -31,11 +31,11 @@ var fieldsByAuthType = untyped.Variants{
 // authentication.
 type connection struct {
 	untyped.Value
-	// usedByPods reports that the Connect workers or the bridge themselves use this connection. It is false for a cluster that
-	// only the connectors of a MirrorMaker 2 connect to.
-	usedByPods bool
-	// unused reports that nothing uses this connection, so Strimzi does not read all of its fields.
-	unused bool
+	// usedByWorkersOrBridge reports that the Connect workers or the bridge themselves use this connection. It is false for a
+	// cluster that only the connectors of a MirrorMaker 2 connect to.
+	usedByWorkersOrBridge bool
+	// usedByNothing reports that nothing uses this connection, so Strimzi does not read all of its fields.
+	usedByNothing bool
 }
 
 func (in input) connections() []connection {
@@ -45,7 +45,7 @@ func (in input) connections() []connection {
 	case apiv1.KindKafkaConnector:
 		return nil
 	}
-	return []connection{{Value: in.spec, usedByPods: true}}
+	return []connection{{Value: in.spec, usedByWorkersOrBridge: true}}
 }
 
 func checkAuthentication(in input) []rule.Finding {
@@ -60,8 +60,8 @@ func checkAuthentication(in input) []rule.Finding {
 		if authType.Text() == "oauth" {
 			found = append(found, checkOAuth(auth)...)
 		}
-		// Strimzi validates OAuth only for the connection that the pods themselves use.
-		if c.unused || authType.Text() == "oauth" && !c.usedByPods {
+		// Strimzi validates OAuth only for the connection that the workers or the bridge themselves use.
+		if c.usedByNothing || authType.Text() == "oauth" && !c.usedByWorkersOrBridge {
 			rule.OnlyWarn(found)
 		}
 		all = append(all, found...)
@@ -98,7 +98,7 @@ func checkOAuth(auth untyped.Value) []rule.Finding {
 	if !slices.ContainsFunc(oauthGrants, hasAllFields) {
 		f := auth.Refuse("there is no way to get a token: set accessToken or accessTokenLocation, or tokenEndpointUri and clientId with " +
 			"clientSecret, refreshToken, clientAssertion, clientAssertionLocation, or username and passwordSecret")
-		f.Value = ""
+		f.Value = "" // without a value, the refusal reads "Required value" and does not quote the whole object
 		found = append(found, f)
 	}
 	for _, m := range oauthMinimums {

@@ -93,6 +93,7 @@ func Validate(object, old *untyped.Object, related rule.Related) rule.Result {
 
 // check applies this package's rules to a resource. For the kinds that have pods, it also applies the shared rules for CPU and
 // memory, logging, metrics and labels.
+// spec is the raw JSON of the resource's spec, which the Go types keep in Spec.Written.
 func check(kind string, t metav1.TypeMeta, meta *metav1.ObjectMeta, spec []byte, related rule.Related) []rule.Finding {
 	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), isOldAPI: untyped.IsOld(t), related: related}
 	found := append(rule.Run(rulesByKind[kind], in), pause.Check(meta.Annotations)...)

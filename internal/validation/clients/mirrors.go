@@ -20,7 +20,9 @@ var mirrorConnectors = []struct{ field, class string }{
 	{"sourceConnector", "MirrorSourceConnector"}, {"checkpointConnector", "MirrorCheckpointConnector"}, {"heartbeatConnector", "MirrorHeartbeatConnector"},
 }
 
-func mirrorsOf(spec untyped.Value) []untyped.Value { return spec.Get("mirrors").Items("source.alias") }
+func mirrorsOf(spec untyped.Value) []untyped.Value {
+	return spec.Get("mirrors").Items("source.alias")
+}
 
 // sourceAlias returns the field that names the source of a mirror.
 func sourceAlias(mirror untyped.Value) untyped.Value {
@@ -38,23 +40,24 @@ func targetAlias(spec untyped.Value) untyped.Value {
 	return spec.Get("connectCluster")
 }
 
-// mirrorConnections returns the connection settings of every Kafka cluster in a MirrorMaker 2 spec. A source cluster is unused
-// if no mirror from it has a connector.
+// mirrorConnections returns the connection settings of every Kafka cluster in a MirrorMaker 2 spec. The Connect workers
+// themselves connect only to the target. The connectors connect to the sources, so Strimzi may not read the settings of a
+// source whose mirrors have no connector.
 func mirrorConnections(spec untyped.Value) []connection {
-	all := []connection{{Value: spec.Get("target"), usedByPods: true}}
+	all := []connection{{Value: spec.Get("target"), usedByWorkersOrBridge: true}}
 	usedAliases := map[string]bool{}
 	for _, m := range mirrorsOf(spec) {
 		hasConnector := slices.ContainsFunc(mirrorConnectors, func(c struct{ field, class string }) bool { return m.Has(c.field) })
 		if m.Has("source") {
-			all = append(all, connection{Value: m.Get("source"), unused: !hasConnector})
+			all = append(all, connection{Value: m.Get("source"), usedByNothing: !hasConnector})
 		} else if hasConnector {
 			usedAliases[sourceAlias(m).Text()] = true
 		}
 	}
 	for _, c := range spec.Get("clusters").Items("alias") {
 		alias := c.Get("alias").Text()
-		usedByPods := !spec.Has("target") && alias == targetAlias(spec).Text()
-		all = append(all, connection{Value: c, usedByPods: usedByPods, unused: !usedByPods && !usedAliases[alias]})
+		usedByWorkers := !spec.Has("target") && alias == targetAlias(spec).Text()
+		all = append(all, connection{Value: c, usedByWorkersOrBridge: usedByWorkers, usedByNothing: !usedByWorkers && !usedAliases[alias]})
 	}
 	return all
 }
@@ -70,6 +73,7 @@ var mirrorAlias = rule.Rule[input]{
 
 // checkRepeatedAliases warns if a mirror's source has the same alias as the target or as another source. It does not refuse,
 // because Strimzi 0.51 rejects repeated aliases, but 0.45 and 1.2 accept them.
+// Aliases should be unique, because the names of the connectors contain them, as in a->b.MirrorSourceConnector.
 func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	taken := map[string]bool{targetAlias(spec).Text(): true}

@@ -11,6 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// nameIllegal checks metadata.name of a KafkaConnect, KafkaMirrorMaker2 or KafkaBridge. The rule's name calls these resources
+// clients, because they connect to Kafka.
 var nameIllegal = rule.Rule[input]{
 	Name:    "client-name",
 	Summary: "The resource name becomes part of a Service name, which is limited to 63 characters and cannot contain dots.",

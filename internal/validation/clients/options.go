@@ -58,15 +58,16 @@ type config struct {
 	// parent is the object that contains the field "config".
 	parent untyped.Value
 	keyFilter
-	// unused reports that Strimzi might never read this config.
-	unused bool
+	// mayBeUnread reports that Strimzi might never read this config. That is so for a cluster in a MirrorMaker 2 spec that
+	// neither the workers nor any connector uses.
+	mayBeUnread bool
 }
 
 func (in input) configs() []config {
 	var all []config
 	for _, c := range in.connections() {
 		if auth := c.Get("authentication"); auth.Get("type").Text() == "custom" {
-			all = append(all, config{parent: auth, keyFilter: customAuthFilter, unused: c.unused})
+			all = append(all, config{parent: auth, keyFilter: customAuthFilter, mayBeUnread: c.usedByNothing})
 		}
 		if in.kind == apiv1.KindKafkaMirrorMaker2 {
 			all = append(all, mirrorClusterConfig(c))
@@ -93,10 +94,10 @@ func (in input) configs() []config {
 // mirrorClusterConfig returns the config of one Kafka cluster in a MirrorMaker 2 spec. Strimzi filters the keys only for the
 // cluster that the Connect workers use. For the other clusters, it passes all keys to the connectors.
 func mirrorClusterConfig(c connection) config {
-	if c.usedByPods {
+	if c.usedByWorkersOrBridge {
 		return config{parent: c.Value, keyFilter: mirrorMakerFilter}
 	}
-	return config{parent: c.Value, unused: c.unused}
+	return config{parent: c.Value, mayBeUnread: c.usedByNothing}
 }
 
 var optionValue = rule.Rule[input]{
@@ -118,8 +119,10 @@ func checkOptionValues(in input) []rule.Finding {
 			switch option := options.Key(key); {
 			case option.IsScalar():
 			case !option.Exists():
+				// `kubectl apply` can drop a null value before the resource is stored. Strimzi then never sees the value, so
+				// this is only a warning.
 				found = append(found, option.Warn(`Strimzi rejects an option without a value: remove it, or write "" for an empty one`))
-			case c.unused:
+			case c.mayBeUnread:
 				found = append(found, option.Warn(notScalarMessage))
 			default:
 				found = append(found, option.Refuse(notScalarMessage))
@@ -173,6 +176,7 @@ func (c config) adviceIfDropped(key, value string) string {
 	case c.allowedPrefixes != nil && !slices.ContainsFunc(c.allowedPrefixes, keyHasPrefix):
 		return "remove it; only options that begin with " + strings.Join(c.allowedPrefixes, " or ") + " work here"
 	case setByStrimzi, slices.ContainsFunc(c.droppedPrefixes, keyHasPrefix) && !slices.Contains(c.exceptions, key):
+		// No single field replaces the key. For example, the fields tls and authentication replace ssl.* and sasl.*.
 		return "remove it, and use the fields of the resource for what it should set"
 	}
 	return ""

@@ -28,6 +28,7 @@ func checkVariables(in input) []rule.Finding {
 		for _, v := range variables {
 			name, from := v.Get("name"), v.Get("valueFrom")
 			if field := strimziVars[name.Text()]; field != "" {
+				// Strimzi sets a variable of the same name, and its value wins over the value in the user's template.
 				found = append(found, name.Warn("Strimzi sets this variable itself, and ignores this one: use spec."+field))
 			} else if !v.Has("value") && !from.Has("secretKeyRef") && !from.Has("configMapKeyRef") {
 				found = append(found, name.Warn("Strimzi ignores a variable without a value: set value, valueFrom.secretKeyRef or valueFrom.configMapKeyRef"))
@@ -67,8 +68,8 @@ var volumeRejected = rule.Rule[input]{
 	Check: checkVolumes,
 }
 
-// checkVolumes checks the volumes and mounts of a bridge's pods and of a Connect cluster's build pod. Package volumes checks
-// the other pods, which can also have a different volume on each node (templatedVolumes).
+// checkVolumes checks the volumes and mounts of a bridge's pods and of a Connect cluster's build pod. The worker pods can also
+// have a different volume on each node (templatedVolumes), and are checked in internal/validation/volumes.
 func checkVolumes(in input) []rule.Finding {
 	template := in.spec.Get("template")
 	if in.kind == apiv1.KindKafkaBridge {

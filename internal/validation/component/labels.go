@@ -29,6 +29,10 @@ var labelReserved = rule.Rule[Spec]{
 	Check:        checkTemplate,
 }
 
+// anyValue is the Value of the findings about a reserved key. The key is wrong whatever its value is, so an update that changes
+// only the value must not count as a new finding.
+const anyValue = "given"
+
 func hasReservedPrefix(key string) bool { return strings.HasPrefix(key, reservedPrefix) }
 
 // isReservedLabel reports whether Strimzi rejects a label key. It rejects the keys that begin with strimzi.io/, unless they
@@ -43,7 +47,7 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	for key := range object.GetLabels() {
 		if isReservedLabel(key) {
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), Element: key, Value: "given", Forbidden: true,
+				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), Element: key, Value: anyValue, Forbidden: true,
 				Message: "Strimzi rejects labels that begin with " + reservedPrefix + ": remove it or, if it is meant as an annotation, move it there",
 			})
 		}
@@ -62,8 +66,8 @@ var (
 		partsWithMergedLabels...)
 )
 
-// maxPartNameLength is longer than the name of any template part. Longer names are skipped, because each finding would repeat
-// the name.
+// maxPartNameLength is longer than the name of any template part. Parts with a longer name are skipped. The path of each
+// finding contains the part's name, so a huge name with many labels would use a lot of memory.
 const maxPartNameLength = 40
 
 func checkTemplate(s Spec) []rule.Finding {
@@ -104,7 +108,7 @@ func warnAboutReservedKeys(path *field.Path, parent map[string]any, mapName stri
 		if isReserved(key) {
 			keyPath := path.Child(mapName).Key(key)
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Path: keyPath, Element: keyPath.String(), Value: "given",
+				Rule: ruleLabelReserved, Path: keyPath, Element: keyPath.String(), Value: anyValue,
 				Message: "Strimzi rejects " + mapName + " that begin with " + reservedPrefix + " here: remove it",
 			})
 		}

@@ -11,7 +11,7 @@ import (
 
 // CheckVolumes checks the names of the volumes in a pod template, and the mounts in the templates of its containers.
 // strimziVolumes are the names of the volumes that Strimzi adds itself. CheckVolumes is for pods with plain volumes only;
-// package volumes checks the pods that can have a different volume on each node (templatedVolumes).
+// internal/validation/volumes checks the pods that can have a different volume on each node (templatedVolumes).
 func CheckVolumes(pod untyped.Value, strimziVolumes []string, containers ...untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}
@@ -46,7 +46,8 @@ func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Findin
 			found = append(found, mountPath.Refuse("another mount of this container has this path: use another one"))
 		}
 		paths[mountPath.Text()] = true
-		// This is only a warning, because Strimzi adds further volumes with some settings.
+		// This is only a warning, because the mount may refer to a volume that is not in strimziVolumes. Depending on the spec,
+		// Strimzi adds more volumes, such as those for TLS certificates.
 		if name := mount.Get("name"); !volumes[name.Text()] {
 			found = append(found, name.Warn("the template of the pod has no volume with this name: add it, or correct the name"))
 		}

@@ -1,4 +1,5 @@
-// Package compute has the rules for the resources and the heap of a container, for all kinds.
+// Package compute has the rules for a container's CPU, memory and JVM heap. Every Strimzi kind that has pods, such as Kafka or
+// KafkaConnect, shares these rules.
 package compute
 
 import (
@@ -12,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Container is a part of a resource that has the fields resources and jvmOptions.
+// Container is an object in a spec, such as spec.kafka, that has the fields "resources" and "jvmOptions".
 type Container struct {
 	// Path is the path of the object that contains both fields.
 	Path       *field.Path           `json:"-"`

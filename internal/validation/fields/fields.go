@@ -59,13 +59,13 @@ func (s Schema) field(name string) (Schema, bool) {
 }
 
 // location is a nested object in a resource, such as spec.kafka. knownFields are the fields that the object can have, and
-// givenFields are the fields that the user has set.
+// fieldsSetByUser are the fields that the user has set.
 type location struct {
-	parent      *location
-	name        string
-	objectPath  *field.Path
-	knownFields fieldSet
-	givenFields map[string]any
+	parent          *location
+	name            string
+	objectPath      *field.Path
+	knownFields     fieldSet
+	fieldsSetByUser map[string]any
 }
 
 // String returns the path without the indexes of lists.
@@ -87,6 +87,9 @@ type unknownField struct {
 
 func (u unknownField) String() string { return u.location.String() + "." + u.name }
 
+// rules has the rule for unknown fields. Its refusals hold even in the webhook's warn-only mode, because the operator ignores a
+// misspelled field. For example, if an update renames a KafkaTopic's config to confg, the operator resets all of the topic's
+// configs.
 var rules = []rule.Rule[[]unknownField]{{
 	Name:           "field-unknown",
 	Summary:        "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",
@@ -96,6 +99,7 @@ var rules = []rule.Rule[[]unknownField]{{
 		found := make([]rule.Finding, 0, len(all))
 		for _, u := range all {
 			severity, why := u.explain()
+			// The field must not be there, whatever its value is. The severity alone decides whether the request is refused.
 			found = append(found, rule.Finding{
 				Severity: severity, Forbidden: true, Path: u.path, Message: why,
 			})
@@ -121,8 +125,8 @@ func Kinds() []string {
 	return kinds
 }
 
-// maxFaults is the number of faults after which the search stops. It limits the work for an object with very many faults.
-const maxFaults = 200
+// maxFindings is the number of findings after which the search stops. It limits the work for an object with very many mistakes.
+const maxFindings = 200
 
 // Check returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
 //
@@ -134,19 +138,19 @@ func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding
 	}
 	found := findUnknownFields(object, served)
 	if old != nil && len(found) > 0 {
-		found = newFaults(found, findUnknownFields(old, served))
+		found = onlyNewFindings(found, findUnknownFields(old, served))
 	}
 	return rule.Run(rules, found)
 }
 
-// newFaults returns the faults in found that the old object did not have. Equal faults are counted: if the old object has a
-// fault once and found has it twice, one of the two is new.
-func newFaults[T fmt.Stringer](found, oldFaults []T) []T {
-	if len(oldFaults) == maxFaults {
-		return nil // the search of the old object stopped early, so the faults that it missed would look new
+// onlyNewFindings returns the findings that the old object did not have. Equal findings are counted: if the old object has a
+// finding once and found has it twice, one of the two is new.
+func onlyNewFindings[T fmt.Stringer](found, oldFindings []T) []T {
+	if len(oldFindings) == maxFindings {
+		return nil // the search of the old object stopped early, so the findings that it missed would look new
 	}
 	oldCounts := map[string]int{}
-	for _, f := range oldFaults {
+	for _, f := range oldFindings {
 		oldCounts[f.String()]++
 	}
 	return slices.DeleteFunc(found, func(f T) bool {
@@ -158,9 +162,9 @@ func newFaults[T fmt.Stringer](found, oldFaults []T) []T {
 func findUnknownFields(o *unstructured.Unstructured, served Schema) []unknownField {
 	f := unknownFieldFinder{version: schemaVersion(o.GroupVersionKind().Version)}
 	if served.OfSluice() {
-		f.sharedTypeFields = loadTable().sharedTypeFields[o.GetKind()]
+		f.sharedTypeFields = loadCRDTable().sharedTypeFields[o.GetKind()]
 	}
-	f.searchValue(nil, o.Object, &location{knownFields: loadTable().fieldsByKind[o.GetKind()]}, served)
+	f.searchValue(nil, o.Object, &location{knownFields: loadCRDTable().fieldsByKind[o.GetKind()]}, served)
 	return f.found
 }
 
@@ -184,12 +188,12 @@ func (f *unknownFieldFinder) searchValue(path *field.Path, value any, owner *loc
 		return
 	}
 	given, _ := value.(map[string]any)
-	here := &location{parent: owner.parent, name: owner.name, objectPath: path, knownFields: owner.knownFields, givenFields: given}
+	here := &location{parent: owner.parent, name: owner.name, objectPath: path, knownFields: owner.knownFields, fieldsSetByUser: given}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		prop, ok := owner.knownFields[name]
 		servedField, isInstalled := served.field(name)
 		switch {
-		case len(f.found) == maxFaults:
+		case len(f.found) == maxFindings:
 			return
 		case ok && prop.existsIn(f.version):
 			if prop.nestedFields != nil {

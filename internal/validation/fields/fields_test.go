@@ -205,9 +205,9 @@ func TestUpdateReportsOnlyNewUnknownFields(t *testing.T) {
 		"another field":                      {`{kind: KafkaTopic, spec: {partition: 1}}`, `{kind: KafkaTopic, spec: {partition: 1, replica: 1}}`, 1},
 		"a list in another order":            {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{port: b}, {prot: a}]}}}`, 0},
 		"one more in a list":                 {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {prot: b}]}}}`, 1},
-		"one of very many is removed":        {many(maxFaults + 1), many(maxFaults), 0},
+		"one of very many is removed":        {many(maxFindings + 1), many(maxFindings), 0},
 		"an object that is being deleted":    {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}, spec: {partition: 1}}`, 0},
-		"very many fields in a new resource": {"", many(10 * maxFaults), maxFaults},
+		"very many fields in a new resource": {"", many(10 * maxFindings), maxFindings},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -232,7 +232,7 @@ func TestHugeAndDeeplyNestedObjectsAreCheckedInBoundedTime(t *testing.T) {
 		found int
 	}{
 		"a long name":        {`{"` + strings.Repeat("a", size) + `":1}`, 1},
-		"many unknown names": {`{` + many.String() + `"x":1}`, maxFaults},
+		"many unknown names": {`{` + many.String() + `"x":1}`, maxFindings},
 		// Each unknown name would get a path with the indexes of all enclosing lists.
 		"unknown names in lists of lists": {strings.Repeat("[", depth) + `{"x":1,"y":1}` + strings.Repeat("]", depth), 0},
 	} {
@@ -299,7 +299,7 @@ func TestBuiltInCRDSchemaKnowsEveryFieldOfTheGoAPITypes(t *testing.T) {
 		}
 	}
 	for _, s := range specTypes {
-		walk(s.spec, loadTable().fieldsByKind[s.kind]["spec"].nestedFields)
+		walk(s.spec, loadCRDTable().fieldsByKind[s.kind]["spec"].nestedFields)
 	}
 	for name, ok := range exists {
 		if !ok {

@@ -40,9 +40,9 @@ var rawFieldTypes = map[string]reflect.Type{
 // apiPackagePath is the import path of package api/v1.
 var apiPackagePath = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// addKubernetesFields adds the omitted fields to o, which has the known fields of an object whose Go type is t. An example is
-// valueFrom.fieldRef of an environment variable. It descends into nested objects, and never adds a field that package api/v1
-// declares itself.
+// addKubernetesFields adds to the set each field that the Go type t has and Strimzi's CRD omits, such as valueFrom.fieldRef of
+// an environment variable. The set and t describe the same object. The method descends into nested objects, and never adds a
+// field that package api/v1 declares itself.
 func (o fieldSet) addKubernetesFields(t reflect.Type) {
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -56,7 +56,7 @@ func (o fieldSet) addKubernetesFields(t reflect.Type) {
 		case name == "" && f.Anonymous:
 			o.addKubernetesFields(valueType)
 		case !ok && t.PkgPath() != apiPackagePath:
-			o[name] = property{}
+			o[name] = mergedField{}
 		case known.nestedFields != nil && valueType.Kind() == reflect.Struct:
 			known.nestedFields.addKubernetesFields(valueType)
 		}

@@ -12,6 +12,7 @@ import (
 // CRDs, and a position is a shape together with the value's path.
 
 // typeNames are the names of the types as messages show them.
+// typeOf returns typeAny for a null value, which is why messages call that type empty.
 var typeNames = map[string]string{
 	typeAny: "empty", typeArray: "a list", typeBoolean: "a boolean", typeInteger: "a number", typeNumber: "a number",
 	typeObject: "an object", typeString: "a string",
@@ -106,7 +107,7 @@ var forms = map[string]string{
 // describePatternMismatch returns the message for a string that does not match the regular expression in its field's schema.
 func (p position) describePatternMismatch() string {
 	for pathSuffix, form := range forms {
-		if strings.HasSuffix(p.plainPath, "."+pathSuffix) {
+		if strings.HasSuffix(p.pathWithoutIndexes, "."+pathSuffix) {
 			return "must be " + form
 		}
 	}

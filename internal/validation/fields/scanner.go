@@ -16,7 +16,7 @@ import (
 // Conforms is the fast path that runs for every admission request. It reads the object only once, and allocates only for the
 // few small objects that have CEL rules.
 func Conforms(kind, version string, object []byte) bool {
-	root := loadTable().shapes[kindVersion{kind, schemaVersion(version)}]
+	root := loadCRDTable().shapes[kindVersion{kind, schemaVersion(version)}]
 	s := scanner{json: object}
 	return root == nil || s.scanValue(root)
 }
@@ -46,7 +46,7 @@ func (s *scanner) scanObject(want *shape) bool {
 	// Each field that is required or part of a oneOf has its own bit. seenBits collects the bits of the fields that are set.
 	var seenBits uint64
 	for s.offset++; s.peek() == '"'; {
-		name, f := s.readString(), member{shape: want.element}
+		name, f := s.readString(), shapeField{shape: want.element}
 		if want.element == nil {
 			f = want.fields[string(name)]
 		}

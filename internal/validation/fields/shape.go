@@ -25,12 +25,12 @@ type shape struct {
 	// typeName holds the OpenAPI type of the value, which is one of the constants above.
 	typeName string
 	// fields has the known fields of an object, by name. It is nil if the value can have arbitrary fields.
-	fields map[string]member
+	fields map[string]shapeField
 	// element is the shape of the items of a list, or of the values of a map.
 	element *shape
 
 	// An object must have all fields in required, and exactly one of the fields in oneOf. requiredBits and oneOfBits are the
-	// same two sets as bit masks; see member.bit.
+	// same two sets as bit masks; see shapeField.bit.
 	required, oneOf         []string
 	requiredBits, oneOfBits uint64
 	// celRuleKeys identifies the CEL rules that the CRD has for the value. Each entry is a key of the map celRules, which
@@ -43,8 +43,8 @@ type shape struct {
 	minItems         int
 }
 
-// member is a field of an object.
-type member struct {
+// shapeField is a field of an object.
+type shapeField struct {
 	*shape
 	// bit stands for the field in the masks requiredBits and oneOfBits of the enclosing shape. It is 0 if the field is in
 	// neither set.
@@ -143,7 +143,7 @@ func (all shapesByName) lookUp(name string) *shape {
 func (s *shape) addField(name string, value *shape) {
 	name, required := strings.CutSuffix(name, "!")
 	// Bits are assigned from the lowest upward, so the used bits plus 1 give the next free bit: 0b011 + 1 = 0b100.
-	f, nextBit := member{shape: value}, (s.requiredBits|s.oneOfBits)+1
+	f, nextBit := shapeField{shape: value}, (s.requiredBits|s.oneOfBits)+1
 	if required {
 		f.bit, s.required = nextBit, append(s.required, name)
 		s.requiredBits |= nextBit
@@ -153,7 +153,7 @@ func (s *shape) addField(name string, value *shape) {
 		s.oneOfBits |= nextBit
 	}
 	if s.fields == nil {
-		s.fields = map[string]member{}
+		s.fields = map[string]shapeField{}
 	}
 	s.fields[name] = f
 }

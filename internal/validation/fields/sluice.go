@@ -9,7 +9,7 @@ import (
 )
 
 // A violation of Strimzi's CRDs is normally only a warning for a resource that uses Sluice's more permissive CRDs. This file
-// has the exceptions: violations that are still refused, and values that need no warning. In all functions, plainPath is the
+// has the exceptions: violations that are still refused, and values that need no warning. In all functions, pathWithoutIndexes is the
 // path of a field without list indexes.
 
 // neededBySluice are the fields that Strimzi's CRD requires and that Sluice also needs, because it cannot create a pod without
@@ -18,23 +18,23 @@ var neededBySluice = []string{"spec.storage", "spec.storage.type", "spec.storage
 
 // breaksSluiceCluster reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. For all other
 // violations, Sluice has a default, ignores the field, or has a separate rule.
-func breaksSluiceCluster(plainPath string, f rule.Finding) bool {
-	return f.Rule == ruleRequired && slices.Contains(neededBySluice, plainPath)
+func breaksSluiceCluster(pathWithoutIndexes string, f rule.Finding) bool {
+	return f.Rule == ruleRequired && slices.Contains(neededBySluice, pathWithoutIndexes)
 }
 
 // isSluiceOnlyValue reports whether Sluice supports a value that Strimzi does not.
-func isSluiceOnlyValue(plainPath string, f rule.Finding) bool {
+func isSluiceOnlyValue(pathWithoutIndexes string, f rule.Finding) bool {
 	switch {
-	case f.Rule != ruleValue:
+	case f.Rule != ruleInvalidValue:
 		return false
-	case plainPath == "spec.cruiseControl.autoRebalance.mode":
+	case pathWithoutIndexes == "spec.cruiseControl.autoRebalance.mode":
 		return f.Value == apiv1.ModeImbalance
 	}
-	return strings.HasSuffix(plainPath, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
+	return strings.HasSuffix(pathWithoutIndexes, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
 }
 
-// hasKubernetesOnlyEnvSource reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.
-func hasKubernetesOnlyEnvSource(plainPath string, given map[string]any) bool {
-	return strings.HasSuffix(plainPath, ".env.valueFrom") &&
+// hasEnvSourceThatStrimziLacks reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.
+func hasEnvSourceThatStrimziLacks(pathWithoutIndexes string, given map[string]any) bool {
+	return strings.HasSuffix(pathWithoutIndexes, ".env.valueFrom") &&
 		(given["fieldRef"] != nil || given["resourceFieldRef"] != nil || given["fileKeyRef"] != nil)
 }

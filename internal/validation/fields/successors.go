@@ -17,7 +17,8 @@ var successors = map[string]string{
 
 // successor returns what to use instead of an unknown field, or "".
 func (u unknownField) successor() string {
-	// knownFields covers both API versions, so an unknown field that is listed there belongs to the other version.
+	// knownFields has the fields of both v1 and v1beta2. If it lists a field that is unknown in the object's API version, only
+	// the other of these two versions has the field. In authentication and authorization, these are the fields that v1 removed.
 	_, removed := u.knownFields[u.name]
 	if removed && (u.location.name == "authentication" || u.location.name == "authorization") {
 		return "type: custom" // for OAuth, Keycloak and OPA

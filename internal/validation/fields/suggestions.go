@@ -14,7 +14,7 @@ import (
 )
 
 // This file guesses what the user meant by an unknown field. The guesses look at the enclosing object (a location), which has
-// both the fields that the CRD allows there (knownFields) and the fields that the user has set (givenFields).
+// both the fields that the CRD allows there (knownFields) and the fields that the user has set (fieldsSetByUser).
 
 // explain returns the severity and the message for an unknown field, with a guess at the intended field. An unknown field
 // normally causes only a warning, because a newer version of Strimzi may have it. The field is refused if that is very
@@ -63,7 +63,7 @@ func (u unknownField) explain() (rule.Severity, string) {
 		}
 	}
 	return rule.Warn, prefix + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it",
-		loadTable().strimziReleases[v1])
+		loadCRDTable().strimziReleases[v1])
 }
 
 // maxGuesses is the maximum number of field names that a message suggests. If more names are equally likely, the message
@@ -75,8 +75,8 @@ const maxGuesses = 3
 const maxComparedNameLength = 100
 
 // explainOtherAPIVersion explains a field that only another version of the API has.
-func (u unknownField) explainOtherAPIVersion(f property) string {
-	_, isPoolField := loadTable().fieldsByKind[apiv1.KindKafkaNodePool]["spec"].nestedFields[u.name]
+func (u unknownField) explainOtherAPIVersion(f mergedField) string {
+	_, isPoolField := loadCRDTable().fieldsByKind[apiv1.KindKafkaNodePool]["spec"].nestedFields[u.name]
 	switch {
 	case f.onlyInVersion == v1:
 		return "only version v1 of the API has it"
@@ -92,7 +92,7 @@ func (u unknownField) explainOtherAPIVersion(f property) string {
 // candidates returns the fields that the user may have meant, which are the known fields that are not already set.
 func (u unknownField) candidates() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(u.knownFields)), func(name string) bool {
-		_, isSet := u.givenFields[name]
+		_, isSet := u.fieldsSetByUser[name]
 		return isSet || !u.knownFields[name].existsIn(u.version)
 	})
 }
@@ -159,13 +159,14 @@ func stem(name string) (text string, wordCount int) {
 
 // pathsAlreadySetNearby returns the paths, one level above or below, at which a field with the same name is already set.
 func (u unknownField) pathsAlreadySetNearby() []string {
-	neighbors := u.children(u.version, true)
+	const onlySetByUser = true
+	neighbors := u.children(u.version, onlySetByUser)
 	if u.parent != nil {
 		neighbors = append(neighbors, u.parent)
 	}
 	var paths []string
 	for _, p := range neighbors {
-		if f, ok := p.knownFields[u.name]; ok && f.existsIn(u.version) && p.givenFields[u.name] != nil {
+		if f, ok := p.knownFields[u.name]; ok && f.existsIn(u.version) && p.fieldsSetByUser[u.name] != nil {
 			paths = append(paths, p.pathOf(u.name))
 		}
 	}
@@ -179,43 +180,44 @@ func (u unknownField) pathsAlreadySetNearby() []string {
 // It first searches the nested objects that the resource has. If that finds nothing, it also searches the objects that could be
 // added next to the unknown field.
 func (u unknownField) guessWrongIndentation(levels int) []string {
+	const onlySetByUser = true
 	var paths []string
 	ancestor := u.location
 	for up := 0; up <= levels && ancestor != nil; up++ {
-		paths = append(paths, ancestor.unsetPathsBelow(u.name, u.version, levels-up, true)...)
+		paths = append(paths, ancestor.unsetPathsBelow(u.name, u.version, levels-up, onlySetByUser)...)
 		ancestor = ancestor.parent
 	}
 	if len(paths) > 0 {
 		return paths
 	}
-	return u.unsetPathsBelow(u.name, u.version, levels, false)
+	return u.unsetPathsBelow(u.name, u.version, levels, !onlySetByUser)
 }
 
 // unsetPathsBelow returns the paths, the given number of levels below p, at which the named field is allowed but not set. With
-// onlyGiven, it descends only into objects that the resource has.
-func (p *location) unsetPathsBelow(name, version string, levels int, onlyGiven bool) []string {
+// onlySetByUser, it descends only into objects that the resource has.
+func (p *location) unsetPathsBelow(name, version string, levels int, onlySetByUser bool) []string {
 	if levels == 0 {
-		_, given := p.givenFields[name]
+		_, given := p.fieldsSetByUser[name]
 		if f, ok := p.knownFields[name]; !ok || given || !f.existsIn(version) {
 			return nil
 		}
 		return []string{p.pathOf(name)}
 	}
 	var paths []string
-	for _, child := range p.children(version, onlyGiven) {
-		paths = append(paths, child.unsetPathsBelow(name, version, levels-1, onlyGiven)...)
+	for _, child := range p.children(version, onlySetByUser) {
+		paths = append(paths, child.unsetPathsBelow(name, version, levels-1, onlySetByUser)...)
 	}
 	return paths
 }
 
 // children returns the objects nested directly in p. A list is represented by its last item. Lists that are not set are skipped,
 // because the user cannot have meant one of their items.
-func (p *location) children(version string, onlyGiven bool) []*location {
+func (p *location) children(version string, onlySetByUser bool) []*location {
 	var all []*location
 	for _, name := range slices.Sorted(maps.Keys(p.knownFields)) {
-		value, isGiven := p.givenFields[name]
+		value, isSet := p.fieldsSetByUser[name]
 		f := p.knownFields[name]
-		if f.nestedFields == nil || !f.existsIn(version) || !isGiven && (onlyGiven || f.isList) {
+		if f.nestedFields == nil || !f.existsIn(version) || !isSet && (onlySetByUser || f.isList) {
 			continue
 		}
 		childPath := p.objectPath.Child(name)
@@ -223,7 +225,7 @@ func (p *location) children(version string, onlyGiven bool) []*location {
 			value, childPath = list[len(list)-1], childPath.Index(len(list)-1)
 		}
 		given, _ := value.(map[string]any)
-		all = append(all, &location{parent: p, name: name, objectPath: childPath, knownFields: f.nestedFields, givenFields: given})
+		all = append(all, &location{parent: p, name: name, objectPath: childPath, knownFields: f.nestedFields, fieldsSetByUser: given})
 	}
 	return all
 }

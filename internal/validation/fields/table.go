@@ -17,17 +17,21 @@ import (
 //	port integer minimum=9092
 //	listeners object port!:port tls!:boolean networkPolicyPeers:[]networkPolicyPeers
 //
-// A field with "!" is required. The lines of whole resources have names such as Kafka@v1. The first line names the Strimzi
+// The first example defines the shape "port", an integer of at least 9092. The second defines "listeners", an object whose
+// field port has the shape "port". "!" marks a required field, and "[]" marks a list.
+//
+// The shape of a whole resource is named after its kind and API version, as in Kafka@v1. The table's first line names the Strimzi
 // releases from which the schemas of the API versions v1 and v1beta2 were taken.
 //
 //go:embed strimzi.txt
 var tableText string
 
 // fieldSet has the fields that an object can have in any version of the API, by name.
-type fieldSet map[string]property
+type fieldSet map[string]mergedField
 
-// property describes one field of an object.
-type property struct {
+// mergedField describes one field of an object across both API versions. In contrast, a shape and its shapeFields describe a
+// single API version.
+type mergedField struct {
 	// onlyInVersion is the API version that has the field. It is empty if both versions have the field.
 	onlyInVersion string
 	// nestedFields has the fields of the value, or of each item of a list. It is nil for scalars, and for
@@ -36,7 +40,7 @@ type property struct {
 	isList       bool
 }
 
-func (p property) existsIn(version string) bool {
+func (p mergedField) existsIn(version string) bool {
 	return p.onlyInVersion == "" || p.onlyInVersion == version
 }
 
@@ -75,8 +79,8 @@ var specTypes = []struct {
 // noGoType is the placeholder in specTypes for a kind whose spec has no Go type in package api/v1.
 var noGoType = reflect.TypeFor[struct{}]()
 
-// loadTable reads the table on first use.
-var loadTable = sync.OnceValue(func() table {
+// loadCRDTable parses the table on first use.
+var loadCRDTable = sync.OnceValue(func() table {
 	first, lines, _ := strings.Cut(tableText, "\n")
 	versions, shapesOfTable := strings.Fields(first), readShapes(lines)
 	t := table{
@@ -87,16 +91,16 @@ var loadTable = sync.OnceValue(func() table {
 	metadata.addKubernetesFields(reflect.TypeFor[metav1.ObjectMeta]())
 	// common has the top-level fields besides spec. Their values are not checked here, because the API server validates them
 	// itself or ignores them.
-	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]member{}}, "status": {}}
+	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]shapeField{}}, "status": {}}
 	for name := range metadata {
-		common["metadata"].fields[name] = member{shape: &shape{}}
+		common["metadata"].fields[name] = shapeField{shape: &shape{}}
 	}
 	merged := versionMerger{}
 	for _, s := range specTypes {
 		for _, version := range []string{v1, v1beta2} {
 			root := shapesOfTable[s.kind+"@"+version]
 			for name, value := range common {
-				root.fields[name] = member{shape: value}
+				root.fields[name] = shapeField{shape: value}
 			}
 			t.shapes[kindVersion{s.kind, version}] = root
 		}
@@ -121,7 +125,7 @@ func (m versionMerger) merge(v1Shape, betaShape *shape) fieldSet {
 	o := fieldSet{}
 	for name, f := range betaShape.fields {
 		if _, ok := v1Shape.fields[name]; !ok {
-			o[name] = property{onlyInVersion: v1beta2, nestedFields: m.merge(f.shape, f.shape), isList: f.typeName == typeArray}
+			o[name] = mergedField{onlyInVersion: v1beta2, nestedFields: m.merge(f.shape, f.shape), isList: f.typeName == typeArray}
 		}
 	}
 	for name, f := range v1Shape.fields {
@@ -129,7 +133,7 @@ func (m versionMerger) merge(v1Shape, betaShape *shape) fieldSet {
 		if betaField.shape == nil {
 			betaField, onlyInVersion = f, v1
 		}
-		o[name] = property{onlyInVersion: onlyInVersion, nestedFields: m.merge(f.shape, betaField.shape), isList: f.typeName == typeArray}
+		o[name] = mergedField{onlyInVersion: onlyInVersion, nestedFields: m.merge(f.shape, betaField.shape), isList: f.typeName == typeArray}
 	}
 	m[[2]*shape{v1Shape, betaShape}] = o
 	return o
@@ -144,12 +148,12 @@ func addSharedTypeFields(paths map[string]bool, path string, goType reflect.Type
 			continue // an embedded struct, whose fields VisibleFields lists too, or a field that is not encoded
 		}
 		fieldPath, value := path+"."+name, elementType(f.Type)
-		property, ok := known[name]
+		knownField, ok := known[name]
 		switch {
-		case !ok || !property.existsIn(v1):
+		case !ok || !knownField.existsIn(v1):
 			paths[fieldPath] = true
-		case property.nestedFields != nil && value.Kind() == reflect.Struct && value.PkgPath() == apiPackagePath:
-			addSharedTypeFields(paths, fieldPath, value, property.nestedFields)
+		case knownField.nestedFields != nil && value.Kind() == reflect.Struct && value.PkgPath() == apiPackagePath:
+			addSharedTypeFields(paths, fieldPath, value, knownField.nestedFields)
 		}
 	}
 }

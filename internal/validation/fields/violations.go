@@ -17,10 +17,10 @@ import (
 
 // Names of the rules about what Strimzi's CRDs require.
 const (
-	ruleRequired    = "field-required"
-	ruleType        = "field-type"
-	ruleValue       = "field-value"
-	ruleCombination = "field-combination"
+	ruleRequired     = "field-required"
+	ruleType         = "field-type"
+	ruleInvalidValue = "field-value"
+	ruleCombination  = "field-combination"
 )
 
 const onlyWarnsWithSluiceCRDs = " If the resource uses Sluice's CRDs, as in a cluster that Sluice runs, this is only a warning"
@@ -29,7 +29,7 @@ var violationRules = []rule.Rule[[]violation]{
 	violationRule(ruleRequired, rule.ReadsValue, "Strimzi's CRD requires the field."+onlyWarnsWithSluiceCRDs+
 		", except for a node pool's `storage` and the `type` of its volumes."),
 	violationRule(ruleType, rule.ReadsValue, "Strimzi's CRD requires a value of another type."+onlyWarnsWithSluiceCRDs+"."),
-	violationRule(ruleValue, rule.ReadsValue, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
+	violationRule(ruleInvalidValue, rule.ReadsValue, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
 		onlyWarnsWithSluiceCRDs+"."),
 	violationRule(ruleCombination, rule.ReadsObject, "Strimzi's CRD does not allow these fields together."+onlyWarnsWithSluiceCRDs+"."),
 }
@@ -46,17 +46,17 @@ func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]vi
 	}}
 }
 
-// violation is something that the API server would refuse with Strimzi's CRDs.
+// violation is a finding about something that the API server would refuse with Strimzi's CRDs.
 type violation struct {
 	rule.Finding
-	// plainPath is the field's path without list indexes, so that reordering a list does not make an existing fault look new.
-	plainPath string
+	// pathWithoutIndexes is the field's path without list indexes, so that reordering a list does not make an existing violation look new.
+	pathWithoutIndexes string
 }
 
-func (v violation) String() string { return v.Rule + " " + v.plainPath + " " + v.Value }
+func (v violation) String() string { return v.Rule + " " + v.pathWithoutIndexes + " " + v.Value }
 
 // Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
-// version already had the same fault; old is nil on creation. A finding has an empty value only if it is about a missing field.
+// version already had the same violation; old is nil on creation. A finding has an empty value only if it is about a missing field.
 //
 // usesSluiceCRDs says that the object is meant for Sluice's more permissive CRDs. The values that only Sluice supports are then
 // valid, and a violation is only a warning unless Sluice cannot work with it.
@@ -76,14 +76,14 @@ func Violations(object, old *unstructured.Unstructured, served Schema, usesSluic
 	}
 	found := findViolations(object, served, usesSluiceCRDs)
 	if old != nil && len(found) > 0 {
-		found = newFaults(found, findViolations(old, served, usesSluiceCRDs))
+		found = onlyNewFindings(found, findViolations(old, served, usesSluiceCRDs))
 	}
 	return rule.Run(violationRules, found)
 }
 
 func findViolations(o *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []violation {
 	c := checker{version: schemaVersion(o.GroupVersionKind().Version), usesSluiceCRDs: usesSluiceCRDs}
-	if root := loadTable().shapes[kindVersion{o.GetKind(), c.version}]; root != nil {
+	if root := loadCRDTable().shapes[kindVersion{o.GetKind(), c.version}]; root != nil {
 		c.checkValue(position{shape: root, served: served}, o.Object)
 	}
 	return c.found
@@ -93,14 +93,14 @@ func findViolations(o *unstructured.Unstructured, served Schema, usesSluiceCRDs 
 // table of Strimzi's CRDs, and served comes from the CRD that is installed in the Kubernetes cluster.
 type position struct {
 	*shape
-	path      *field.Path
-	plainPath string
-	served    Schema
+	path               *field.Path
+	pathWithoutIndexes string
+	served             Schema
 }
 
 func (p position) child(name string) position {
 	return position{
-		shape: p.fields[name].shape, path: p.path.Child(name), plainPath: strings.TrimPrefix(p.plainPath+"."+name, "."), served: p.served.Properties[name],
+		shape: p.fields[name].shape, path: p.path.Child(name), pathWithoutIndexes: strings.TrimPrefix(p.pathWithoutIndexes+"."+name, "."), served: p.served.Properties[name],
 	}
 }
 
@@ -118,19 +118,19 @@ type checker struct {
 func (c *checker) add(ruleName string, at position, value, message string) {
 	f := rule.Finding{Rule: ruleName, Severity: rule.Refuse, Path: at.path, Value: value, Message: message}
 	switch {
-	case len(c.found) == maxFaults, c.usesSluiceCRDs && isSluiceOnlyValue(at.plainPath, f):
+	case len(c.found) == maxFindings, c.usesSluiceCRDs && isSluiceOnlyValue(at.pathWithoutIndexes, f):
 		return
-	case !c.usesSluiceCRDs || breaksSluiceCluster(at.plainPath, f):
+	case !c.usesSluiceCRDs || breaksSluiceCluster(at.pathWithoutIndexes, f):
 	case value == "":
 		f.Severity, f.Message = rule.Warn, "Strimzi would refuse the resource without it: "+message
 	default:
 		f.Severity, f.Message = rule.Warn, "Strimzi would refuse "+words.Quote(value)+": "+message
 	}
-	c.found = append(c.found, violation{Finding: f, plainPath: at.plainPath})
+	c.found = append(c.found, violation{Finding: f, pathWithoutIndexes: at.pathWithoutIndexes})
 }
 
 func (c *checker) checkValue(at position, value any) {
-	if at.typeName == typeAny || len(c.found) == maxFaults {
+	if at.typeName == typeAny || len(c.found) == maxFindings {
 		return
 	}
 	if !at.hasType(value) {
@@ -161,7 +161,7 @@ func (c *checker) checkObject(at position, given map[string]any) {
 		switch {
 		case given[name] == nil:
 		case at.element != nil:
-			c.checkValue(position{shape: at.element, path: at.path.Key(name), plainPath: at.plainPath}, given[name])
+			c.checkValue(position{shape: at.element, path: at.path.Key(name), pathWithoutIndexes: at.pathWithoutIndexes}, given[name])
 		case at.fields[name].shape != nil:
 			c.checkValue(at.child(name), given[name])
 		}
@@ -216,7 +216,7 @@ func (c *checker) checkOneOf(at position, given map[string]any) {
 	case len(setFields) > 1:
 		c.add(ruleCombination, at, strings.Join(setFields, " and "), "only one of these fields may be set: remove the other")
 	case len(setFields) == 1, at.oneOf == nil, at.hasMisspellingOf(given, at.oneOf...), at.hasNewerField(given):
-	case c.usesSluiceCRDs && hasKubernetesOnlyEnvSource(at.plainPath, given):
+	case c.usesSluiceCRDs && hasEnvSourceThatStrimziLacks(at.pathWithoutIndexes, given):
 	default:
 		c.add(ruleRequired, at, "", "add the field "+words.OneOf(at.oneOf))
 	}
@@ -234,22 +234,22 @@ func (p position) hasNewerField(given map[string]any) bool {
 
 func (c *checker) checkList(at position, items []any) {
 	if len(items) < at.minItems {
-		c.add(ruleValue, at, Written(items), "must have at least "+words.Count(at.minItems, "item"))
+		c.add(ruleInvalidValue, at, Written(items), "must have at least "+words.Count(at.minItems, "item"))
 	}
 	var served Schema
 	if at.served.Items != nil {
 		served = *at.served.Items
 	}
 	for i, item := range items {
-		c.checkValue(position{shape: at.element, path: at.path.Index(i), plainPath: at.plainPath, served: served}, item)
+		c.checkValue(position{shape: at.element, path: at.path.Index(i), pathWithoutIndexes: at.pathWithoutIndexes, served: served}, item)
 	}
 }
 
 func (c *checker) checkString(at position, text string) {
 	if at.pattern != nil && !at.pattern.MatchString(text) && (!at.hasServedSchema() || at.served.Pattern == at.pattern.String()) {
-		c.add(ruleValue, at, Written(text), at.describePatternMismatch())
+		c.add(ruleInvalidValue, at, Written(text), at.describePatternMismatch())
 	}
-	allowed, source := at.enum, "Strimzi "+loadTable().strimziReleases[c.version]
+	allowed, source := at.enum, "Strimzi "+loadCRDTable().strimziReleases[c.version]
 	if at.hasServedSchema() && allowed != nil {
 		allowed, source = nil, "the cluster's CRD"
 		for _, v := range at.served.Enum {
@@ -257,7 +257,7 @@ func (c *checker) checkString(at position, text string) {
 		}
 	}
 	if allowed != nil && !slices.Contains(allowed, text) {
-		c.add(ruleValue, at, Written(text), describeEnumMismatch(text, allowed, source))
+		c.add(ruleInvalidValue, at, Written(text), describeEnumMismatch(text, allowed, source))
 	}
 }
 
@@ -268,7 +268,7 @@ func (c *checker) checkNumber(at position, value any) {
 		bounds = &shape{minimum: at.served.Minimum, maximum: at.served.Maximum}
 	}
 	if !bounds.inRange(n) {
-		c.add(ruleValue, at, Written(value), bounds.describeAllowedRange())
+		c.add(ruleInvalidValue, at, Written(value), bounds.describeAllowedRange())
 	}
 }
 

@@ -195,7 +195,7 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	}
 	for _, kind := range Kinds() {
 		for _, version := range []string{v1, v1beta2} {
-			walk(loadTable().shapes[kindVersion{kind, version}], "", func(v any) *unstructured.Unstructured {
+			walk(loadCRDTable().shapes[kindVersion{kind, version}], "", func(v any) *unstructured.Unstructured {
 				o := &unstructured.Unstructured{Object: v.(map[string]any)}
 				o.SetAPIVersion("kafka.strimzi.io/" + version)
 				o.SetKind(kind)
@@ -225,7 +225,7 @@ func TestEveryCELRuleAndRegexInStrimzisCRDsHasAnErrorMessage(t *testing.T) {
 		}
 	}
 	eachShape(func(s *shape, place string, _ func(any) *unstructured.Unstructured) {
-		if s.pattern != nil && strings.Contains(position{shape: s, plainPath: place}.describePatternMismatch(), s.pattern.String()) {
+		if s.pattern != nil && strings.Contains(position{shape: s, pathWithoutIndexes: place}.describePatternMismatch(), s.pattern.String()) {
 			t.Errorf("add the pattern of %s to forms", place)
 		}
 	})
@@ -245,7 +245,7 @@ func TestUpdateReportsOnlyTheCRDSchemaViolationsThatItIntroduces(t *testing.T) {
 		"a field is removed":      {pool(``), `{kind: KafkaNodePool, spec: {replicas: 1, roles: [broker]}}`, 1},
 		"converted to v1":         {inV1beta2(`{kind: KafkaTopic}`), `{kind: KafkaTopic}`, 1},
 		"being deleted":           {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}}`, 0},
-		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFaults)), maxFaults},
+		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFindings)), maxFindings},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

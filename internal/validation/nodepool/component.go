@@ -13,7 +13,8 @@ import (
 // checkComponent applies to a node pool the rules that all of Strimzi's components share: those for resources, JVM options and
 // labels. k is the pool's Kafka, or nil if that is unknown.
 func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
-	// Faults that only Strimzi rejects are just warnings if Sluice or an older Strimzi may run the cluster.
+	// Faults that only Strimzi rejects, such as a CPU request of zero, are just warnings if Sluice or an older Strimzi may run
+	// the cluster.
 	path, onlyWarn := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
 	found := onlyWarnIfZeroReplicas(pool, compute.Check(compute.Container{
 		Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: onlyWarn}))
@@ -41,6 +42,7 @@ var nodeMemory = rule.Rule[input]{
 	Check: checkMemory,
 }
 
+// checkMemory checks the memory of the pool's nodes, but only if Sluice runs the cluster instead of Strimzi (HandedOver).
 func checkMemory(in input) []rule.Finding {
 	if !in.related.Kafka.HandedOver() {
 		return nil

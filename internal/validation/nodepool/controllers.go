@@ -62,6 +62,8 @@ func (in input) currentControllers() (int64, bool) {
 	return controllersInSpec(in.old)
 }
 
+// controllersChanged refuses if Sluice runs the cluster, even in the webhook's warn-only mode. If Strimzi runs the cluster, the
+// rule only warns.
 var controllersChanged = rule.Rule[input]{
 	Name:           "pool-controllers-changed",
 	Summary:        "The controllers of a running cluster cannot change. If Sluice does not run the cluster, the rule only warns.",
@@ -85,8 +87,8 @@ func checkControllersChanged(in input) []rule.Finding {
 	f := rule.Finding{
 		Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(desired, 10),
 		// While a cluster is being set up, its first pool of controllers may be applied after the Kafka already has a cluster
-		// ID. That pool must not be refused, so Joining turns the refusal into a warning until the operator has reconciled the
-		// Kafka (see rule.Settle).
+		// ID. That pool must not be refused. With this flag, the finding is only a warning until the operator has reconciled
+		// the Kafka.
 		Joining: in.old == nil && !in.anotherPoolHasControllers(),
 		Message: "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
 	}
@@ -110,15 +112,15 @@ func (in input) explainHowToKeepControllers(desired, current int64) string {
 	return fmt.Sprintf("has %d: set spec.replicas to %[1]d", current)
 }
 
-var controllersEven = rule.Rule[input]{
+var evenControllerCount = rule.Rule[input]{
 	Name:    "pool-controllers-even",
 	Summary: "An even number of controllers tolerates no more failures than the next lower odd number.",
-	Check:   checkControllersEven,
+	Check:   checkEvenControllerCount,
 }
 
-// checkControllersEven warns about an even number of controllers. A quorum needs a majority, so 4 voters tolerate one failure,
+// checkEvenControllerCount warns about an even number of controllers. A quorum needs a majority, so 4 voters tolerate one failure,
 // just as 3 voters do.
-func checkControllersEven(in input) []rule.Finding {
+func checkEvenControllerCount(in input) []rule.Finding {
 	if !nodepool.IsController(in.pool) || in.related.PoolsUnclear {
 		return nil
 	}

@@ -25,6 +25,8 @@ func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Resu
 	if related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return rule.Result{}
 	}
+	// A deletion has no old version (nil) and is not an update (false), so every finding is reported. A pool that is already
+	// being deleted gets none.
 	return rule.Changes(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
 		return rule.Run(deletionRules, input{pool: pool, related: related})
 	})
@@ -71,6 +73,8 @@ func checkDeletionReplicas(in input) []rule.Finding {
 		return nil
 	}
 	f := rule.Finding{Path: field.NewPath("metadata", "name"), Value: in.pool.Name}
+	// The annotation turns off the check that brokers are empty before they are removed. The deletion is then allowed, with a
+	// warning that it loses the data.
 	if skipsScaleDownCheck(in.related.Kafka) {
 		f.Message = fmt.Sprintf("%s, and the data is lost: %s on the Kafka switches the check off",
 			replicasAtRisk, apiv1.AnnotationSkipScaleDownCheck)
@@ -155,15 +159,15 @@ func (in input) describeReplicasAtRisk() string {
 
 // replicasOn returns how many replicas a node held when the operator last observed Kafka. isCurrent reports that this number
 // can be relied on, which requires all of the following:
-//   - Sluice runs the cluster (related.Observed is set).
+//   - Sluice runs the cluster. Only then is related.Observed set, whereas related.Facts also covers Strimzi clusters.
 //   - Kafka still answers the operator.
 //   - The broker's replicas were counted, or the node is not registered as a broker.
 func (in input) replicasOn(id int32) (count int64, isCurrent bool) {
-	observed := in.related.Facts()
-	if observed == nil {
+	clusterFacts := in.related.Facts()
+	if clusterFacts == nil {
 		return 0, false
 	}
-	b, registered := observed.Broker(id)
+	b, registered := clusterFacts.Broker(id)
 	count, counted := b.ReplicaCount()
-	return count, in.related.Observed != nil && observed.UnobservedSince == nil && (counted || !registered)
+	return count, in.related.Observed != nil && clusterFacts.UnobservedSince == nil && (counted || !registered)
 }

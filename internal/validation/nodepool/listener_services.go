@@ -21,6 +21,8 @@ var listenerServices = rule.Rule[input]{
 // and the Kafka are validated from the same manifests (SameSource), the warnings are reported for the Kafka instead.
 func checkListenerServices(in input) []rule.Finding {
 	k := in.related.Kafka
+	// For an update, the rules run a second time with the old pool as both in.pool and in.old, to find its existing faults.
+	// That run is skipped, because this function compares with the old pool itself.
 	if k == nil || in.related.PoolsUnclear || in.related.SameSource || in.pool == in.old {
 		return nil
 	}

@@ -44,6 +44,7 @@ func checkMetadataLogMoves(in input) []rule.Finding {
 		} else if newVolumes[i].KraftMetadata != "" {
 			continue
 		}
+		// kraftMetadata on another volume would move the metadata log there.
 		if i := slices.IndexFunc(newVolumes, func(v volume) bool { return v.KraftMetadata != "" }); i >= 0 {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: newVolumes[i].path.Child("kraftMetadata"), Element: newVolumes[i].key, Value: newVolumes[i].KraftMetadata,

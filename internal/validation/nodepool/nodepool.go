@@ -48,13 +48,13 @@ var rules = []rule.Rule[input]{
 	scaleDownNeverEnds,
 	scaleDownFillsDisks,
 	controllersChanged,
-	controllersEven,
+	evenControllerCount,
 	fieldWithoutEffect,
-	fieldUnreadable,
+	fieldInvalid,
 	podSecurity,
 	nodeMemory,
 	replicationFactor,
-	poolsRejected,
+	strimziRejectsKafka,
 	listenerServices,
 }
 
@@ -62,7 +62,7 @@ var rules = []rule.Rule[input]{
 // if the Kafka has been reconciled (see rule.Settled), or if both come from the same manifests. Otherwise they warn, because a
 // matching change of the other resource may still follow.
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
-	settled := rule.Settled(related.Kafka) || related.SameSource
+	allObjectsApplied := rule.Settled(related.Kafka) || related.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
 		in := input{pool: pool, old: old, related: related, opts: opts}
 		in.removal = in.findRemoval()
@@ -71,7 +71,7 @@ func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Op
 		found = append(found, checkNodeTemplate(pool, related.Kafka, opts)...)
 		found = append(found, volumes.CheckPool(pool, related)...)
 		found = append(found, pause.Check(pool.Annotations)...)
-		return rule.Settle(found, settled)
+		return rule.Settle(found, allObjectsApplied)
 	})
 }
 

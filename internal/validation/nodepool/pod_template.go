@@ -28,15 +28,17 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	return kafka.CheckUnsupportedTemplate(in.pool.Spec.Template, field.NewPath("spec", "template"))
 }
 
-var fieldUnreadable = rule.Rule[input]{
+// fieldInvalid reports each field from which Sluice cannot build a valid Kubernetes object. The rule's released name calls such
+// a field unreadable.
+var fieldInvalid = rule.Rule[input]{
 	Name:         "pool-field-unreadable",
 	Summary:      "Kubernetes would reject what Sluice creates from this field.",
 	Clusters:     rule.OfSluice,
 	StopsCluster: true,
-	Check:        checkFieldUnreadable,
+	Check:        checkFieldInvalid,
 }
 
-func checkFieldUnreadable(in input) []rule.Finding {
+func checkFieldInvalid(in input) []rule.Finding {
 	if !in.related.Kafka.HandedOver() {
 		return nil
 	}

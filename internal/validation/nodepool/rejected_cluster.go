@@ -10,17 +10,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-var poolsRejected = rule.Rule[input]{
+var strimziRejectsKafka = rule.Rule[input]{
 	Name:  kafka.RulePoolsRejected, // the rule's summary and properties are in package kafka
-	Check: checkPoolsRejected,
+	Check: checkStrimziRejectsKafka,
 }
 
-// checkPoolsRejected warns if this change of a pool makes Strimzi reject the running Kafka. It does not refuse, because a
+// checkStrimziRejectsKafka warns if this change of a pool makes Strimzi reject the running Kafka. It does not refuse, because a
 // matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests (SameSource), the finding is
 // reported for the Kafka instead.
-func checkPoolsRejected(in input) []rule.Finding {
+func checkStrimziRejectsKafka(in input) []rule.Finding {
 	k := in.related.Kafka
-	// The rule needs a Kafka that Strimzi runs and has reconciled, and it needs to know all of that Kafka's pools.
+	// The rule needs a Kafka that Strimzi runs (HandedOver means that Sluice runs it) and has reconciled, and it needs to know
+	// all of that Kafka's pools.
 	if !rule.Settled(k) || k.HandedOver() || in.related.PoolsUnclear || in.related.SameSource {
 		return nil
 	}

@@ -36,20 +36,20 @@ func (in input) removedVolumes() (removed []volume, keptCount int) {
 // known, or if the pool has no nodes. A pool from a manifest file has no status that lists its nodes, so it is assumed to have
 // nodes if spec.replicas is above 0.
 func (in input) whyVolumeContentsUnknown() string {
-	ids, observed := nodepool.ValidIDs(in.poolStatus().NodeIDs), in.related.Facts()
+	ids, clusterFacts := nodepool.ValidIDs(in.poolStatus().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
 	switch {
 	case len(ids) == 0 && (replicas == 0 || in.related.Observed != nil):
 		return ""
-	case observed == nil:
+	case clusterFacts == nil:
 		return "Sluice has not observed this cluster"
-	case observed.UnobservedSince != nil:
-		return describeKafkaUnreachable(observed)
+	case clusterFacts.UnobservedSince != nil:
+		return describeKafkaUnreachable(clusterFacts)
 	case len(ids) == 0:
 		return "the pool does not list its nodes"
 	}
 	for _, id := range ids {
-		if b, registered := observed.Broker(id); registered && b.Volumes == nil {
+		if b, registered := clusterFacts.Broker(id); registered && b.Volumes == nil {
 			return fmt.Sprintf("broker %d has not reported its volumes", id)
 		}
 	}
@@ -111,7 +111,7 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
 				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.Few), in.describeHowToEmptyVolume())
-		case in.related.Observed == nil && in.hasControllerMetadata(v):
+		case in.related.Observed == nil && in.hasControllerMetadata(v): // Sluice is not known to run the cluster
 			f.Message = fmt.Sprintf("volume %d has the metadata log of controllers, which would be lost with any replicas on it: "+
 				"put it back, unless it is empty and each controller can fetch the log from a healthy quorum of others", v.id)
 		case whyUnknown != "":
@@ -136,7 +136,7 @@ func (in input) describeHowToEmptyVolume() string {
 }
 
 // hasControllerMetadata reports whether Strimzi keeps the metadata log of controllers on a volume. In clusters that Sluice
-// runs, the rule metadataLogMoves protects that volume instead.
+// runs, the rule pool-metadata-log-moves protects that volume instead.
 func (in input) hasControllerMetadata(v volume) bool {
 	return len(in.poolStatus().NodeIDs) > 0 && nodepool.HasControllers(in.old) &&
 		slices.ContainsFunc(brokerconfig.Volumes(in.old, nodepool.Node{}), func(old brokerconfig.Volume) bool { return old.Metadata && old.ID == v.id })
@@ -150,8 +150,8 @@ type volumeContent struct {
 
 // contentsByVolumeID returns the replicas that the pool's brokers hold, by volume ID.
 func (in input) contentsByVolumeID() map[int64]volumeContent {
-	observed := in.related.Facts()
-	if observed == nil {
+	clusterFacts := in.related.Facts()
+	if clusterFacts == nil {
 		return nil
 	}
 	inPool := map[int32]bool{}
@@ -159,7 +159,7 @@ func (in input) contentsByVolumeID() map[int64]volumeContent {
 		inPool[id] = true
 	}
 	all := map[int64]volumeContent{}
-	for _, b := range observed.Brokers {
+	for _, b := range clusterFacts.Brokers {
 		for _, v := range b.Volumes {
 			if inPool[b.ID] && v.Replicas > 0 {
 				sum := all[v.ID]

@@ -52,7 +52,8 @@ var brokerRoleRemoved = rule.Rule[input]{
 }
 
 // checkBrokerRoleRemoved warns if an update removes the broker role from a pool. If the pool's status lists its nodes, the
-// warning names them and says what happens to their replicas.
+// warning names them and says what happens to their replicas. Like the warning about a scale-down, it gives the number and size
+// of the replicas, the time to move them, and the resulting disk usage.
 func checkBrokerRoleRemoved(in input) []rule.Finding {
 	if !in.losesBrokerRole() {
 		return nil

@@ -19,7 +19,8 @@ import (
 
 // This file has the rules for an update that removes brokers, either by lowering spec.replicas or by removing the broker role.
 // The rules use the cluster's "facts": the brokers, replica counts and sizes that the operator last observed in Kafka.
-// related.Facts returns them for any cluster, whereas related.Observed is set only if Sluice runs the cluster.
+// in.related, which has what is known about the pool's cluster, provides the facts. Its method Facts returns them whether
+// Sluice or Strimzi runs the cluster. Its field Observed has the same facts, but only if Sluice runs the cluster.
 
 // assignNodeIDs returns all known pools of the cluster, and the node IDs that each pool has after this update.
 func (in input) assignNodeIDs() (pools []*apiv1.KafkaNodePool, idsByPool map[string]nodepool.Assignment) {
@@ -104,20 +105,20 @@ func (in input) describeBrokerRemoval(ids []int32, action string) string {
 
 // describeReplicasOn says how many replicas and bytes some brokers hold, or why that is not known.
 func (in input) describeReplicasOn(ids []int32) (text string, replicas int64, known bool) {
-	theyHold, observed := "they hold", in.related.Facts()
+	theyHold, clusterFacts := "they hold", in.related.Facts()
 	if len(ids) == 1 {
 		theyHold = "it holds"
 	}
 	switch {
-	case observed == nil:
+	case clusterFacts == nil:
 		return "it is not known how many replicas " + theyHold, 0, false
-	case observed.UnobservedSince != nil:
-		return "it is not known how many replicas " + theyHold + ", because " + describeKafkaUnreachable(observed), 0, false
+	case clusterFacts.UnobservedSince != nil:
+		return "it is not known how many replicas " + theyHold + ", because " + describeKafkaUnreachable(clusterFacts), 0, false
 	}
 	var bytes int64
 	sizesKnown := true
 	for _, id := range ids {
-		b, _ := observed.Broker(id)
+		b, _ := clusterFacts.Broker(id)
 		n, ok := b.ReplicaCount()
 		if !ok {
 			return fmt.Sprintf("it is not known how many replicas broker %d holds", id), 0, false
@@ -138,6 +139,7 @@ func (in input) describeReplicasOn(ids []int32) (text string, replicas int64, kn
 // all other clusters, and if Cruise Control moves the replicas.
 func describeDrainInStrimziCluster(k *apiv1.Kafka, brokerCount int) string {
 	policy := moves.PolicyOf(k)
+	// SluiceBesideStrimzi means that Strimzi runs the cluster, and Sluice moves its replicas.
 	if k == nil || policy.Owner() != moves.SluiceBesideStrimzi {
 		return ""
 	}
@@ -185,11 +187,11 @@ var scaleDownNeverEnds = rule.Rule[input]{
 // checkScaleDownNeverEnds reports a scale-down to fewer brokers than the highest replication factor. A broker never holds two
 // replicas of one partition, so the last replicas would have nowhere to go.
 func checkScaleDownNeverEnds(in input) []rule.Finding {
-	observed, k := in.related.Facts(), in.related.Kafka
-	if k == nil || observed == nil || observed.HighestFactor == nil || skipsScaleDownCheck(k) || !in.removesBrokers() {
+	clusterFacts, k := in.related.Facts(), in.related.Kafka
+	if k == nil || clusterFacts == nil || clusterFacts.HighestFactor == nil || skipsScaleDownCheck(k) || !in.removesBrokers() {
 		return nil
 	}
-	remaining, highest := in.countRemainingBrokers(), observed.HighestFactor
+	remaining, highest := in.countRemainingBrokers(), clusterFacts.HighestFactor
 	if remaining >= highest.Factor {
 		return nil
 	}
@@ -221,7 +223,7 @@ func (in input) newRemovalWarning() rule.Finding {
 // as remaining.
 func (in input) countRemainingBrokers() int64 {
 	drain := in.removal.drain
-	count := len(drain.NewDisks)
+	count := len(drain.NewDisks) // one entry for each broker that is being added
 	for _, b := range in.related.Facts().Brokers {
 		if !drain.Leaving[b.ID] {
 			count++

@@ -40,13 +40,13 @@ func (in input) findRemoval() (r brokerRemoval) {
 	}
 	pools, assignments := in.assignNodeIDs()
 	r.removedNodeIDs = assignments[in.pool.Name].Removed
-	observed, k := in.related.Facts(), in.related.Kafka
-	if k == nil || observed == nil {
+	clusterFacts, k := in.related.Facts(), in.related.Kafka
+	if k == nil || clusterFacts == nil {
 		return r
 	}
 	r.drain = in.clusterDrain(pools, assignments)
-	if observed.UnobservedSince == nil && !skipsScaleDownCheck(k) {
-		if all := observed.Destinations(r.drain); len(all) > 0 && all[0].Incoming > 0 {
+	if clusterFacts.UnobservedSince == nil && !skipsScaleDownCheck(k) {
+		if all := clusterFacts.Destinations(r.drain); len(all) > 0 && all[0].Incoming > 0 {
 			r.destinations = all
 		}
 	}
@@ -93,13 +93,14 @@ func requestedCapacity(p *apiv1.KafkaNodePool) (bytes int64) {
 
 // describeDrainCost returns the end of a scale-down warning, which gives the minimum duration of the drain, and how full the
 // remaining disks become. It leaves out the disks if they would be fuller than sluice.dev/disk-limit allows, because the rule
-// scaleDownFillsDisks then has its own warning.
+// pool-scale-down-fills-disks then has its own warning.
 func (in input) describeDrainCost() (text string) {
 	destinations, limit := in.removal.destinations, in.removal.drain.DiskLimit
 	if len(destinations) == 0 {
 		return ""
 	}
 	if minDuration, rate := in.minDrainDuration(destinations); minDuration > 0 {
+		// The duration is formatted in natural units, as in "1 hour 30 minutes".
 		text = fmt.Sprintf("; that takes at least %s at %s/s per broker",
 			words.Milliseconds(minDuration.Milliseconds()), words.Size(rate))
 	}
@@ -121,9 +122,11 @@ func (in input) minDrainDuration(destinations []facts.Destination) (minDuration 
 	var throttle int64
 	switch {
 	case policy.Owner() == moves.SluiceBesideStrimzi && !policy.UsesCruiseControl():
+		// Strimzi runs the cluster and Sluice moves the replicas, at the throttle in the Kafka's annotations.
 		values, _ := kafkaannotations.Parse(policy.Kafka.Annotations)
 		throttle = values.Throttle
 	case in.related.DrainTemplate != nil:
+		// The throttle comes from the KafkaRebalance template that the Kafka names for removing brokers.
 		throttle = in.related.DrainTemplate.Spec.ReplicationThrottle
 	}
 	// There is no estimate if Cruise Control moves the replicas without a known throttle, or if Sluice may not move them.
@@ -131,6 +134,7 @@ func (in input) minDrainDuration(destinations []facts.Destination) (minDuration 
 		return 0, 0
 	}
 	for _, d := range destinations {
+		// The result is a lower bound, so it skips a rack for which the number of incoming bytes is only an estimate.
 		if !d.Estimated {
 			var needed time.Duration
 			needed, rate = executor.LeastCopyTime(d.Incoming, d.Brokers, throttle)

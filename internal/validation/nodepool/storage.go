@@ -93,7 +93,7 @@ var volumeIDMissing = rule.Rule[input]{
 	Check:        checkVolumeIDMissing,
 }
 
-// checkVolumeIDMissing refuses the first JBOD volume that has no ID. The rule volumeIDDuplicate reports any further volumes
+// checkVolumeIDMissing refuses the first JBOD volume that has no ID. The rule pool-volume-id-duplicate reports any further volumes
 // without an ID.
 func checkVolumeIDMissing(in input) []rule.Finding {
 	for _, v := range volumesOf(in.pool) {
@@ -230,6 +230,7 @@ func checkStorageClassChanged(in input) []rule.Finding {
 		return nil
 	}
 	message := "Strimzi ignores all storage changes of this pool while the class differs: set it back; "
+	// HandedOver means that Sluice runs the cluster instead of Strimzi.
 	if in.related.Kafka.HandedOver() {
 		message = "existing disks keep their storage class, and only new nodes get this one; "
 	}

@@ -17,7 +17,7 @@ var storageSize = rule.Rule[input]{
 }
 
 // checkStorageSize refuses a persistent volume whose size is missing or is not a Kubernetes quantity. It skips clusters that
-// Sluice runs (HandedOver), because the rule fieldUnreadable checks the sizes there.
+// Sluice runs (HandedOver), because the rule pool-field-unreadable checks the sizes there.
 func checkStorageSize(in input) []rule.Finding {
 	if in.related.Kafka.HandedOver() {
 		return nil
@@ -25,8 +25,9 @@ func checkStorageSize(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, v := range volumesOf(in.pool) {
 		if v.Type != apiv1.StoragePersistentClaim || v.Size == "" && len(in.pool.Spec.Storage.Volumes) > 0 && storageType(in.pool) != apiv1.StorageJBOD {
-			continue // not a PVC, or the real fault is a missing "type: jbod", which the rule jbodVolumes reports
+			continue // not a PVC, or the real fault is a missing "type: jbod", which the rule pool-jbod-volumes reports
 		}
+		// v.key, such as "id 1", identifies the volume even if an update reorders the list.
 		f := rule.Finding{Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size}
 		if v.Size == "" {
 			f.Message = "a persistent volume needs a size, such as 100Gi"

@@ -18,8 +18,8 @@ var rules = []rule.Rule[map[string]string]{{
 	},
 }}
 
-// Choice lists the allowed values of strimzi.io/pause-reconciliation. It is exported for package topic, which checks this
-// annotation together with the other annotations of a KafkaTopic.
+// Choice lists the allowed values of strimzi.io/pause-reconciliation, and says what effect any other value has. It is exported
+// for package topic, which checks this annotation together with the other annotations of a KafkaTopic.
 var Choice = rule.Choice{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, Otherwise: "reconciliation is not paused"}
 
 // Check returns the findings for the annotations of a resource.

@@ -19,7 +19,7 @@ var kafkaRules = []rule.Rule[deletion[*apiv1.Kafka]]{
 		AlwaysEnforced: cannotBeUndone,
 		Check:          checkKafkaDeletion,
 	},
-	disksOfProtectedTopics,
+	protectedTopicDisksRule,
 }
 
 func checkKafkaDeletion(d deletion[*apiv1.Kafka]) []rule.Finding {
@@ -74,5 +74,5 @@ func CheckAnnotation(kafka *apiv1.Kafka) []rule.Finding {
 	return rule.CheckChoices(kafka.Annotations, []rule.Choice{{
 		Annotation: apiv1.AnnotationDeletionPolicy, Values: []string{apiv1.DeletionPolicyProtect, apiv1.DeletionPolicyDelete},
 		Otherwise: "the cluster is not protected",
-	}}, isPolicy)
+	}}, equalsDeletionPolicy)
 }

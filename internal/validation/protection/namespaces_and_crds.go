@@ -64,9 +64,9 @@ func checkCRDDeletion(d deletion[metav1.Object]) []rule.Finding {
 		words.Named(kind, names, words.Few), liftProtectionAdvice))
 }
 
-// dependsOnCRD reports whether a cluster needs a CRD. A cluster that Sluice runs (HandedOver) needs only four CRDs. A cluster
-// that Strimzi runs needs all of Strimzi's CRDs, because that operator cannot start without them. Even to recreate a broker's
-// pod, it waits for the list of KafkaConnects (StrimziPodSetController).
+// dependsOnCRD reports whether a cluster needs a CRD. A cluster that the user has handed over from Strimzi to Sluice
+// (HandedOver) needs only four CRDs. A cluster that Strimzi runs needs all of Strimzi's CRDs, because that operator cannot
+// start without them. Even to recreate a broker's pod, it waits for the list of KafkaConnects (StrimziPodSetController).
 func dependsOnCRD(kafka *apiv1.Kafka, crd string) bool {
 	if !kafka.HandedOver() {
 		return crd == crdPodSets || strings.HasSuffix(crd, "."+apiv1.Group)
@@ -88,6 +88,7 @@ func topicsLostWithCRD(crd string, related rule.Related) []string {
 			kafkasLosingDisks = append(kafkasLosingDisks, kafka)
 		}
 	}
+	// Package effective works out which cluster and which operator are in effect for a KafkaTopic.
 	return namespacedNames(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
 			(crd == crdTopics && effective.MayBeManaged(t) ||

@@ -73,6 +73,7 @@ func checkPVCDeletion(d deletion[metav1.Object]) []rule.Finding {
 		node, d.related.Kafka.Name, unprotectCommand(d.object.GetNamespace(), d.object.GetName())))
 }
 
+// podDeletion counts as a rule about a deletion, because the annotation asks Strimzi to delete the pod and its PVCs.
 var podDeletion = rule.Rule[deletion[metav1.Object]]{
 	Name: "pod-protected-disks",
 	Summary: "A pod cannot get the annotation `strimzi.io/delete-pod-and-pvc` while one of its PVCs is protected, because Strimzi would stop the node " +
@@ -90,6 +91,7 @@ var podDeletion = rule.Rule[deletion[metav1.Object]]{
 // stays down all that time (internalDelete in AbstractNamespacedResourceOperator).
 func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 	pod, kafka := d.object, d.related.Kafka
+	// Only Strimzi acts on the annotation, so the rule skips a cluster that Sluice runs (HandedOver).
 	if !Protected(kafka) || kafka.HandedOver() || !strings.EqualFold(pod.GetAnnotations()[apiv1.AnnotationDeletePodAndPVC], "true") {
 		return nil
 	}
@@ -116,7 +118,7 @@ func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 
 // nodeOfProtectedPVC returns the ID of the node that uses a PVC, if that PVC is protected from deletion.
 func nodeOfProtectedPVC(pvc metav1.Object, related rule.Related) (node int64, protected bool) {
-	if !Protected(related.Kafka) || pvc.GetDeletionTimestamp() != nil || isPolicy(pvc.GetAnnotations()[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyDelete) {
+	if !Protected(related.Kafka) || pvc.GetDeletionTimestamp() != nil || equalsDeletionPolicy(pvc.GetAnnotations()[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyDelete) {
 		return 0, false
 	}
 	for i := range related.Pools {

@@ -33,18 +33,19 @@ const (
 // Rule.AlwaysEnforced).
 const cannotBeUndone = "a deletion cannot be undone"
 
-// liftProtectionAdvice ends a refusal that has just named the protected resources, which the word "there" refers to.
+// liftProtectionAdvice ends a refusal that lists protected resources, as in "the namespace contains the protected Kafka a: ...
+// first remove the annotation ... there".
 const liftProtectionAdvice = "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " there in a separate change"
 
 // Protected reports whether a Kafka has sluice.dev/deletion-policy: protect and is not already being deleted; false for nil.
 // The Helm chart repeats this condition in the configuration of the webhooks for the deletion of a Kafka.
 func Protected(kafka *apiv1.Kafka) bool {
-	return kafka != nil && kafka.DeletionTimestamp == nil && isPolicy(kafka.Annotations[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyProtect)
+	return kafka != nil && kafka.DeletionTimestamp == nil && equalsDeletionPolicy(kafka.Annotations[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyProtect)
 }
 
-// isPolicy reports whether the value of the annotation sluice.dev/deletion-policy equals policy. It ignores case and
+// equalsDeletionPolicy reports whether the value of the annotation sluice.dev/deletion-policy equals policy. It ignores case and
 // surrounding spaces, as Sluice does for this annotation on a KafkaTopic.
-func isPolicy(written, policy string) bool {
+func equalsDeletionPolicy(written, policy string) bool {
 	return strings.EqualFold(strings.TrimSpace(written), policy)
 }
 
@@ -54,8 +55,8 @@ type deletion[T any] struct {
 	related rule.Related
 }
 
-// ValidateDeletion returns the findings for the deletion of a Kafka, a node pool, or the metadata of a PVC, a namespace, a CRD
-// or a pod.
+// ValidateDeletion returns the findings for the deletion of a Kafka, a node pool, a PVC, a namespace, a CRD or a pod. The last
+// four kinds are passed as PartialObjectMetadata.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	if object.GetDeletionTimestamp() != nil {
 		return rule.Result{}

@@ -115,7 +115,7 @@ func TestNonEmptyNodePoolCannotBeDeletedWhileItsKafkaIsProtected(t *testing.T) {
 	}
 }
 
-func TestRefusalToDeleteARestoredControllerPoolDoesNotSuggestScalingDown(t *testing.T) {
+func TestRefusalDoesNotSuggestScalingDownWhenThePoolHasControllers(t *testing.T) {
 	t.Parallel()
 	for _, roles := range []string{"[controller]", "[controller, broker]"} {
 		restored := pool("", "replicas: 3, roles: "+roles, "")

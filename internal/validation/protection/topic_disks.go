@@ -19,7 +19,9 @@ import (
 // destroy them indirectly, because Kubernetes garbage-collects the PVCs that those resources own. This file finds out which
 // disks such a deletion would delete.
 
-var disksOfProtectedTopics = rule.Rule[deletion[*apiv1.Kafka]]{
+// protectedTopicDisksRule cannot refuse while Sluice is down. For a Kafka that is not protected itself, the webhook fails open
+// (failurePolicy: Ignore), so the API server then accepts the deletion.
+var protectedTopicDisksRule = rule.Rule[deletion[*apiv1.Kafka]]{
 	Name: "kafka-deletion-protected-topics",
 	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, or its PVC is still " +
 		"owned by the Kafka or a pool, because the disks would be deleted with the cluster. If only the controllers' disks would be deleted, the rule warns. While Sluice is down, the deletion is accepted.",
@@ -30,6 +32,7 @@ var disksOfProtectedTopics = rule.Rule[deletion[*apiv1.Kafka]]{
 
 func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	topics := protectedTopicsOf(d.object, d.related.AllTopics)
+	// If the Kafka itself is protected, the rule kafka-protected-deletion already refuses the deletion.
 	if len(topics) == 0 || Protected(d.object) {
 		return nil
 	}
@@ -150,7 +153,8 @@ func isKafkaOrPool(owner metav1.OwnerReference) bool {
 
 // mayBeUnreconciled reports whether the PVCs of a pool may still follow an earlier spec. Normally, the pool's
 // observedGeneration shows that. However, Sluice updates observedGeneration even if the cluster is invalid or a write fails. If
-// Sluice runs the cluster (HandedOver), the Kafka must therefore also have been reconciled successfully (rule.Settled).
+// the user has handed the cluster over from Strimzi to Sluice (HandedOver), the Kafka must therefore also have been reconciled
+// successfully (rule.Settled).
 func mayBeUnreconciled(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
 	observed := pool.Status.ObservedGeneration
 	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.Settled(kafka))

@@ -36,31 +36,34 @@ func checkActionUnknown(in input) []rule.Finding {
 	}}
 }
 
-var percentageIllegal = rule.Rule[input]{
+// The released name of this rule calls a percentage, such as "85%", a share.
+var annotationNotAPercentage = rule.Rule[input]{
 	Name:    "rebalance-share-illegal",
 	Summary: "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",
 	Reads:   rule.ReadsValue,
-	Check:   checkPercentageIllegal,
+	Check:   checkAnnotationNotAPercentage,
 }
 
-func checkPercentageIllegal(in input) []rule.Finding {
+func checkAnnotationNotAPercentage(in input) []rule.Finding {
 	return rule.CheckPercentages(in.rebalance.Annotations, apiv1.AnnotationBalance, apiv1.AnnotationRelieve)
 }
 
 // The annotation sluice.dev/relieve sets a limit such as "85%", and asks to move only enough replicas to bring the fullest
 // disks below it.
-var relieveInWrongMode = rule.Rule[input]{
+var relieveDisksInWrongMode = rule.Rule[input]{
 	Name:    "rebalance-relieve-mode",
 	Summary: "`sluice.dev/relieve` works only in mode `full`.",
-	Check:   checkRelieveInWrongMode,
+	Check:   checkRelieveDisksInWrongMode,
 }
 
-func checkRelieveInWrongMode(in input) []rule.Finding {
+func checkRelieveDisksInWrongMode(in input) []rule.Finding {
 	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !isSet || in.mode() == apiv1.ModeFull {
 		return nil
 	}
 	return []rule.Finding{{
+		// An update is refused only for new findings. With the mode as Element, a change to another wrong mode counts as new.
 		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), Element: in.mode(),
+		// The advice is to remove either the annotation or spec.mode, which defaults to full.
 		Message: fmt.Sprintf("works only in mode full: remove the annotation, or spec.mode: %s", in.mode()),
 	}}
 }

@@ -43,6 +43,8 @@ func checkBrokersIgnored(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
+		// An update repeats a warning only if Element or Value changes. Value is a fixed word, so editing the ignored list does
+		// not repeat this warning.
 		Path: field.NewPath("spec", "brokers"), Element: in.mode(), Value: "ignored",
 		Message: fmt.Sprintf("mode full rebalances all brokers and ignores this list: remove it, or set the mode to %s or %s",
 			apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers),
@@ -92,8 +94,7 @@ var tooFewBrokersRemain = rule.Rule[input]{
 }
 
 func checkTooFewBrokersRemain(in input) []rule.Finding {
-	// Observed is the state that the operator last saw in Kafka. HighestFactor is the topic with the highest replication
-	// factor.
+	// Observed is the state that the operator last saw in Kafka. It is set only if Sluice runs the cluster.
 	observed := in.related.Observed
 	if in.mode() != apiv1.ModeRemoveBrokers || observed == nil || observed.HighestFactor == nil {
 		return nil

@@ -19,14 +19,14 @@ func (in input) sluiceUsesCruiseControl() bool {
 	return policy.Kafka != nil && policy.Owner() == moves.SluiceAlone && policy.UsesCruiseControl()
 }
 
-var relieveWithCruiseControl = rule.Rule[input]{
+var relieveDisksWithCruiseControl = rule.Rule[input]{
 	Name:     "rebalance-relieve-engine",
 	Summary:  "`sluice.dev/relieve` does not work with Cruise Control.",
 	Clusters: rule.OfSluice,
-	Check:    checkRelieveWithCruiseControl,
+	Check:    checkRelieveDisksWithCruiseControl,
 }
 
-func checkRelieveWithCruiseControl(in input) []rule.Finding {
+func checkRelieveDisksWithCruiseControl(in input) []rule.Finding {
 	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !isSet || !in.sluiceUsesCruiseControl() {
 		return nil
 	}
@@ -37,18 +37,19 @@ func checkRelieveWithCruiseControl(in input) []rule.Finding {
 	}}
 }
 
-var balanceIgnored = rule.Rule[input]{
+var balanceAnnotationIgnored = rule.Rule[input]{
 	Name:     "rebalance-balance-ignored",
 	Summary:  "Cruise Control ignores `sluice.dev/balance`.",
 	Clusters: rule.OfSluice,
-	Check:    checkBalanceIgnored,
+	Check:    checkBalanceAnnotationIgnored,
 }
 
-func checkBalanceIgnored(in input) []rule.Finding {
+func checkBalanceAnnotationIgnored(in input) []rule.Finding {
 	if _, isSet := in.rebalance.Annotations[apiv1.AnnotationBalance]; !isSet || !in.sluiceUsesCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{
+		// Value is a fixed word, so that an update that only changes the percentage does not repeat the warning.
 		Path: rule.AnnotationPath(apiv1.AnnotationBalance), Value: "ignored",
 		Message: fmt.Sprintf("has no effect, because Kafka %s uses Cruise Control: remove it, and set disk.balance.threshold in Cruise Control", in.related.Kafka.Name),
 	}}
@@ -70,6 +71,8 @@ func checkWithoutCruiseControl(in input) []rule.Finding {
 	if k == nil || policy.Owner() == moves.SluiceAlone || policy.StrimziRunsCruiseControl() {
 		return nil
 	}
+	// Strimzi runs the cluster. If Sluice already moves its replicas, one annotation on the Kafka requests a rebalance.
+	// Otherwise (moves.Strimzi), the Kafka also needs the annotation that lets Sluice move replicas.
 	alternative := "annotate it with " + apiv1.AnnotationRebalanceRequest + "=full"
 	switch {
 	case in.mode() != apiv1.ModeFull:

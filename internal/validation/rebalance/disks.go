@@ -14,6 +14,7 @@ var volumesMissing = rule.Rule[input]{
 	Check:   checkVolumesMissing,
 }
 
+// checkVolumesMissing refuses mode remove-disks without the list of volumes that are to be emptied.
 func checkVolumesMissing(in input) []rule.Finding {
 	if in.mode() != apiv1.ModeRemoveDisks || len(in.rebalance.Spec.MoveReplicasOffVolumes) > 0 {
 		return nil

@@ -50,6 +50,8 @@ func checkTrafficIgnored(in input) []rule.Finding {
 	case value != "" && in.isPlannedByCruiseControl():
 		why = "Cruise Control plans with its own metrics and goals"
 	case value == "true" && !kafkarebalance.WantsTraffic(in.rebalance, nil):
+		// Mode remove-disks and sluice.dev/relieve choose replicas only by their size, and so never balance traffic. The Kafka
+		// is passed as nil, because its annotations do not matter if the value is "true".
 		why = "disks are emptied and relieved by sizes alone"
 	default:
 		return rule.CheckChoices(in.rebalance.Annotations, trafficChoice, func(a, b string) bool { return a == b })

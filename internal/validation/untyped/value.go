@@ -21,8 +21,9 @@ import (
 // values.
 type Value struct {
 	Path *field.Path
-	// element becomes the Element of a rule.Finding. It is like Path, but identifies list items by name instead of by index, as
-	// in .plugins[debezium].name, so that it stays the same when a list is reordered.
+	// element is like Path, but identifies list items by name instead of by index, as in .plugins[debezium].name. An update is
+	// refused only for findings that the old object did not have, and findings are matched by this text (Finding.Element). With
+	// indexes, reordering a list would make an existing finding look new.
 	element string
 	content any
 }
@@ -68,7 +69,7 @@ func (v Value) Key(key string) Value {
 	return Value{Path: v.Path.Key(key), element: v.element + "[" + key + "]", content: fields[key]}
 }
 
-// Items returns the items of a list. nameField is the field that identifies an item in findings, such as "name" or
+// Items returns all items of a list. nameField is the field that identifies an item in findings, such as "name" or
 // "source.alias". It may be empty.
 func (v Value) Items(nameField string) []Value {
 	list, _ := v.content.([]any)

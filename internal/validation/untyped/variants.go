@@ -31,6 +31,7 @@ func (all Variants) Check(v Value) []rule.Finding {
 	typeName := v.Get("type").Text()
 	variant := all[typeName]
 	var found []rule.Finding
+	// The message is shown after the path of the missing field, so "it" is that field.
 	refuseMissing := func(field Value) {
 		found = append(found, field.Refuse(fmt.Sprintf("Strimzi rejects the type %s without it: set it", words.Quote(typeName))))
 	}

@@ -74,7 +74,8 @@ func missingACLSetting(kafka *apiv1.Kafka) string {
 	authorization := untyped.Spec(kafka.Spec.Kafka.Authorization.Raw)
 	kind := authorization.Get("type").Text()
 	// A user operator that is deployed separately from the Kafka has its own setting for ACL support, so the fields in
-	// aclSupportFields do not matter for it. Sluice deploys no user operator for a Kafka that it runs (HandedOver).
+	// aclSupportFields do not matter for it. Sluice deploys no user operator for a Kafka that the user has handed over from
+	// Strimzi to Sluice.
 	standalone := !kafka.Spec.HasUserOperator() || kafka.HandedOver()
 	switch field := aclSupportFields[kind]; {
 	case kind == "opa":

@@ -32,6 +32,8 @@ var rules = []rule.Rule[input]{
 func Validate(user, old *untyped.Object, related rule.Related) rule.Result {
 	return rule.Changes(user, old, old != nil, func(u, _ *untyped.Object) []rule.Finding {
 		in := input{user: u, spec: untyped.Spec(u.Spec.Raw), related: related}
+		// Package component has the checks that all of Strimzi's kinds share. For a user, they look for reserved labels and
+		// annotations in spec.template, which describes the user's Secret.
 		secretTemplate := component.Spec{Path: in.spec.Path, Template: in.spec.Get("template").JSON()}
 		return slices.Concat(rule.Run(rules, in), component.Check(secretTemplate), component.CheckLabels(u), pause.Check(u.Annotations))
 	})

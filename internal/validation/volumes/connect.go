@@ -27,8 +27,9 @@ func templateOfMirrorMaker2(m *apiv1.KafkaMirrorMaker2) podTemplate {
 
 // templateOfWorkers builds the input of the volume rules for the worker pods of a KafkaConnect or KafkaMirrorMaker2.
 func templateOfWorkers(kind, podPrefix string, spec apiv1.ConnectSpec, annotations map[string]string) podTemplate {
+	// Unlike a node pool, these resources inherit no volumes, so the volume of every mount must be in their own spec.
 	p := podTemplate{kind: kind, templatePath: field.NewPath("spec", "template"),
-		secretVolumes: secretVolumeNames(spec), definesAllVolumes: true, nodeCount: 1}
+		secretVolumes: secretVolumeNames(spec), inheritsNoVolumes: true, nodeCount: 1}
 	if spec.Replicas != nil {
 		p.nodeCount = *spec.Replicas
 	}
@@ -37,7 +38,7 @@ func templateOfWorkers(kind, podPrefix string, spec apiv1.ConnectSpec, annotatio
 		p.pod = t.Pod
 		p.containers = containersOf(p.templatePath,
 			namedContainerTemplate{"connectContainer", t.ConnectContainer}, namedContainerTemplate{"initContainer", t.InitContainer})
-		p.misplacedPaths = misplacedPathsInPod(p.templatePath.Child("buildPod"), t.BuildPod)
+		p.unsupportedFields = unsupportedTemplatedVolumesInPod(p.templatePath.Child("buildPod"), t.BuildPod)
 	}
 	return p.withTemplatedVolumes(annotations)
 }

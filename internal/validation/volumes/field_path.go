@@ -27,8 +27,8 @@ func (p fieldLocation) path() *field.Path {
 	return path.Child(p.field)
 }
 
-// siblingPath returns the path of the named field in the same volume, mount or item.
-func (p fieldLocation) siblingPath(name string) *field.Path {
+// pathOfField returns the path of the named field in the same volume, mount or item.
+func (p fieldLocation) pathOfField(name string) *field.Path {
 	p.field = name
 	return p.path()
 }

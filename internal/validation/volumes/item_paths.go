@@ -20,16 +20,18 @@ var templatedVolumeItemsCollide = rule.Rule[podTemplate]{
 }
 
 func checkTemplatedVolumeItemsCollide(p podTemplate) []rule.Finding {
-	var paths []sourceText
-	for _, t := range p.sourceTexts {
-		if t.role == rolePath {
+	// Collect the item paths of all templated volumes. Their total length limits for how many nodes the placeholders are
+	// replaced.
+	var paths []volumeString
+	for _, t := range p.volumeStrings {
+		if t.kind == kindItemPath {
 			paths = append(paths, t)
 		}
 	}
 	if len(paths) < 2 {
 		return nil
 	}
-	nodes := nodesWithinLimit(p.nodes, paths)
+	nodes := nodesWithinByteLimit(p.nodes, paths)
 	var found []rule.Finding
 	for i, v := range p.templated {
 		if v.Secret != nil && len(v.Secret.Items) > 1 {

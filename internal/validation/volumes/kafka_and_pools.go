@@ -24,9 +24,9 @@ type kafkaWithPools struct {
 }
 
 var kafkaRules = []rule.Rule[kafkaWithPools]{
-	kafkaMountOfNoVolume,
+	kafkaMountWithoutVolume,
 	kafkaTemplatedVolumesUnused,
-	kafkaTemplatedVolumeExpansion,
+	kafkaInvalidAfterReplacement,
 	kafkaTemplatedVolumePVCShared,
 }
 
@@ -85,9 +85,9 @@ type poolWithKafka struct {
 }
 
 var poolRules = []rule.Rule[poolWithKafka]{
-	poolMountOfNoVolume,
+	poolMountWithoutVolume,
 	poolTemplatedVolumesDropped,
-	poolTemplatedVolumeExpansion,
+	poolInvalidAfterReplacement,
 	poolTemplatedVolumePVCShared,
 }
 
@@ -114,7 +114,7 @@ type poolVolumes struct {
 	// volumesUnknown is true if the annotation with the templated volumes cannot be parsed, or if maxVolumesAndMounts was
 	// exceeded.
 	volumesUnknown bool
-	runBySluice    bool // Sluice runs these pods
+	runBySluice    bool // the Kafka is handed over from Strimzi to Sluice, which runs these pods
 }
 
 // poolMount is a mount of a pool's pods, with its position in the resource that defines it: the pool if fromPool is true, and
@@ -149,26 +149,27 @@ func parseKafka(kafka *apiv1.Kafka) parsedKafka {
 // volumesUnknown.
 func mergePoolVolumes(k parsedKafka, pool *apiv1.KafkaNodePool, overLimit bool) poolVolumes {
 	kafkaTemplate, poolTemplate := k.kafka.Spec.Kafka.Template, pool.Spec.Template
-	list, err := templating.ForKafkaNode(nil, pool)
-	// An empty Kind means that the pool does not override the Kafka's templated volumes.
-	if list.Kind == "" {
-		list, err = k.templated, k.parseErr
+	volumeList, err := templating.ForKafkaNode(nil, pool)
+	// list.Kind is the kind of the resource that has the list. It is empty if the pool does not override the Kafka's templated
+	// volumes.
+	if volumeList.Kind == "" {
+		volumeList, err = k.templated, k.parseErr
 	}
 	pod, podFromPool := templating.PodTemplate(kafkaTemplate, poolTemplate)
 	c := poolVolumes{
-		pool: pool, inheritsTemplatedVolumes: list.Kind == apiv1.KindKafka, inheritsPodTemplate: !podFromPool,
+		pool: pool, inheritsTemplatedVolumes: volumeList.Kind == apiv1.KindKafka, inheritsPodTemplate: !podFromPool,
 		volumeNames: map[string]bool{}, volumesUnknown: err != nil || overLimit, runBySluice: k.kafka.HandedOver(),
 	}
 	if overLimit {
 		return c
 	}
 	if pod != nil {
-		c.hasPodTemplateWithoutList = len(list.Volumes) == 0
+		c.hasPodTemplateWithoutList = len(volumeList.Volumes) == 0
 		for _, v := range pod.Volumes {
 			c.volumeNames[v.Name] = true
 		}
 	}
-	for _, v := range list.Volumes {
+	for _, v := range volumeList.Volumes {
 		c.volumeNames[v.Name] = true
 	}
 	kafkaContainer, containerFromPool := templating.KafkaContainer(kafkaTemplate, poolTemplate)

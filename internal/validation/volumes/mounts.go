@@ -59,7 +59,7 @@ func checkMountPlaceholder(p podTemplate) []rule.Finding {
 			if templated == nil {
 				templated = podTemplate{templated: p.templated}.volumeNames()
 			}
-			f := rule.Finding{Path: m.siblingPath(t.name), Element: m.findingElement(), Value: t.text,
+			f := rule.Finding{Path: m.pathOfField(t.name), Element: m.findingElement(), Value: t.text,
 				Message: why + "; mounts are the same on every node: use placeholders in the name of the volume's Secret, ConfigMap or claim"}
 			if templated[m.Name] && templating.HasPlaceholder(t.text) {
 				f.Severity = rule.Refuse
@@ -91,7 +91,7 @@ func checkMountPath(p podTemplate) []rule.Finding {
 		if m.MountPath != "" && clean != m.MountPath {
 			why = fmt.Sprintf("it is %s, and %s", words.Quote(clean), why)
 		}
-		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.siblingPath("mountPath"),
+		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.pathOfField("mountPath"),
 			Element: m.findingElement(), Value: m.MountPath, Message: why})
 	})
 	return found

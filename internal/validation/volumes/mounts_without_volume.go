@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-var mountOfNoVolume = rule.Rule[podTemplate]{
+var mountWithoutVolume = rule.Rule[podTemplate]{
 	Name:         "mount-of-no-volume",
 	Summary:      "A container mounts a volume that does not exist, and Kubernetes would reject the pods.",
 	Kinds:        []string{apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
 	StopsCluster: true,
-	Check:        checkMountOfNoVolume,
+	Check:        checkMountWithoutVolume,
 }
 
-// checkMountOfNoVolume refuses a mount whose volume does not exist. It checks only a resource that defines all volumes of its
+// checkMountWithoutVolume refuses a mount whose volume does not exist. It checks only a resource that defines all volumes of its
 // pods. A pool without its own pod template inherits the Kafka's volumes, so the rule join-mount-of-no-volume checks such a
 // pool together with its Kafka.
-func checkMountOfNoVolume(p podTemplate) []rule.Finding {
-	if !p.definesAllVolumes || p.parseErr != nil {
+func checkMountWithoutVolume(p podTemplate) []rule.Finding {
+	if !p.inheritsNoVolumes || p.parseErr != nil {
 		return nil
 	}
 	names, existingNamesHint := p.volumeNames(), ""
@@ -37,7 +37,7 @@ func checkMountOfNoVolume(p podTemplate) []rule.Finding {
 			existingNamesHint = describeExistingVolumes(names)
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: m.siblingPath("name"), Element: m.findingElement(), Value: m.Name,
+			Severity: rule.Refuse, Path: m.pathOfField("name"), Element: m.findingElement(), Value: m.Name,
 			Message: fmt.Sprintf("there is no volume %s, and Kubernetes would reject the pods: add it to %s, or correct the name%s%s",
 				words.Quote(m.Name), p.templatedListPath, existingNamesHint,
 				droppedFieldHint(len(p.templated) > 0 || p.fromAnnotation || p.runBySluice)),
@@ -90,7 +90,7 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	p.eachMount(func(m mount) {
 		if removedNames[m.Name] {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: m.siblingPath("name"), Element: m.findingElement(), Value: m.Name,
+				Severity: rule.Refuse, Path: m.pathOfField("name"), Element: m.findingElement(), Value: m.Name,
 				Message: fmt.Sprintf("this update removes the templated volume %s, which is still mounted here: remove the mount too", words.Quote(m.Name)),
 			})
 		}
@@ -98,16 +98,18 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	return found
 }
 
-var kafkaMountOfNoVolume = rule.Rule[kafkaWithPools]{
+// The rules named join-... check a Kafka together with its node pools. These resources can be applied in any order, so the
+// findings are only warnings until the operator has reconciled the Kafka.
+var kafkaMountWithoutVolume = rule.Rule[kafkaWithPools]{
 	Name:         "join-mount-of-no-volume",
 	Summary:      "A container mounts a volume that neither the node pool nor its Kafka defines.",
 	StopsCluster: true,
-	Check:        checkKafkaMountOfNoVolume,
+	Check:        checkKafkaMountWithoutVolume,
 }
 
-// checkKafkaMountOfNoVolume reports a mount once, for the first pool that lacks its
+// checkKafkaMountWithoutVolume reports a mount once, for the first pool that lacks its
 // volume.
-func checkKafkaMountOfNoVolume(in kafkaWithPools) []rule.Finding {
+func checkKafkaMountWithoutVolume(in kafkaWithPools) []rule.Finding {
 	var found []rule.Finding
 	reported := map[string]bool{}
 	for _, c := range in.pools {
@@ -130,12 +132,12 @@ func checkKafkaMountOfNoVolume(in kafkaWithPools) []rule.Finding {
 	return found
 }
 
-var poolMountOfNoVolume = rule.Rule[poolWithKafka]{
+var poolMountWithoutVolume = rule.Rule[poolWithKafka]{
 	Name:  "join-mount-of-no-volume",
-	Check: checkPoolMountOfNoVolume,
+	Check: checkPoolMountWithoutVolume,
 }
 
-func checkPoolMountOfNoVolume(in poolWithKafka) []rule.Finding {
+func checkPoolMountWithoutVolume(in poolWithKafka) []rule.Finding {
 	var found []rule.Finding
 	for _, m := range in.mountsWithoutVolume() {
 		f := rule.Finding{
@@ -170,7 +172,7 @@ func (c poolVolumes) mountsWithoutVolume() []poolMount {
 	var list []poolMount
 	for _, m := range c.mounts {
 		if m.fromPool && !c.inheritsPodTemplate || c.volumeNames[m.name] ||
-			reservedKafka.contains(m.name) || c.runBySluice && hasSluicePrefix(m.name) {
+			reservedKafkaVolumeNames.contains(m.name) || c.runBySluice && hasSluicePrefix(m.name) {
 			continue
 		}
 		list = append(list, m)

@@ -39,6 +39,7 @@ func futureNodeIDs(pools []*apiv1.KafkaNodePool, related rule.Related) map[strin
 	if !related.AllPools {
 		return nil
 	}
+	// Assign uses wasBroker only to find the nodes that lose the broker kind. That does not affect the added IDs.
 	wasBroker := func(*apiv1.KafkaNodePool) bool { return false }
 	added := make(map[string][]int32, len(pools))
 	for name, a := range related.Assign(pools, wasBroker) {
@@ -83,9 +84,9 @@ func workerNodes(podPrefix string, replicas int64) []templating.Node {
 // maxExpandedBytes limits the text in which placeholders are replaced for one resource, summed over all of its nodes.
 const maxExpandedBytes = 2 << 20
 
-// nodesWithinLimit returns the nodes for which the placeholders in texts are replaced. Normally these are all nodes. If that
+// nodesWithinByteLimit returns the nodes for which the placeholders in texts are replaced. Normally these are all nodes. If that
 // would exceed maxExpandedBytes, it returns the first nodes that fit, and the last node.
-func nodesWithinLimit(nodes []templating.Node, texts []sourceText) []templating.Node {
+func nodesWithinByteLimit(nodes []templating.Node, texts []volumeString) []templating.Node {
 	const minBytesPerText = 100 // bytes that an expansion costs, however short the text
 	bytesPerNode := 1
 	for _, t := range texts {

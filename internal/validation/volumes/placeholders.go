@@ -14,60 +14,60 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// textRole is what a string in a volume's source stands for.
-type textRole int
+// stringKind is what a string in a volume's source stands for.
+type stringKind int
 
 const (
-	roleName textRole = iota // the name of a Secret, ConfigMap or PVC
-	roleKey                  // a key in a Secret or ConfigMap
-	rolePath                 // the path of a file in the volume
+	kindObjectName stringKind = iota // the name of a Secret, ConfigMap or PVC
+	kindItemKey                      // a key in a Secret or ConfigMap
+	kindItemPath                     // the path of a file in the volume
 )
 
-// sourceText is a string in a volume's source that may contain the placeholders {nodeId} and {nodePodName}: the name of a
+// volumeString is a string in a volume's source that may contain the placeholders {nodeId} and {nodePodName}: the name of a
 // Secret, ConfigMap or PVC, or the key or path of an item. fieldLocation says where the string is in the resource.
-type sourceText struct {
+type volumeString struct {
 	fieldLocation
 	volume string
 	text   string
-	role   textRole
+	kind   stringKind
 }
 
-// appendVolumeTexts appends the names, keys and paths of a volume in which placeholders are replaced.
-func appendVolumeTexts(texts []sourceText, at fieldLocation, volume string, secret *corev1.SecretVolumeSource,
+// appendVolumeStrings appends the names, keys and paths of a volume in which placeholders are replaced.
+func appendVolumeStrings(texts []volumeString, at fieldLocation, volume string, secret *corev1.SecretVolumeSource,
 	configMap *corev1.ConfigMapVolumeSource, pvc *corev1.PersistentVolumeClaimVolumeSource,
-) []sourceText {
+) []volumeString {
 	if secret != nil {
-		texts = appendSourceTexts(texts, at, volume, "secret", "secretName", secret.SecretName, secret.Items)
+		texts = appendStringsOfSource(texts, at, volume, "secret", "secretName", secret.SecretName, secret.Items)
 	}
 	if configMap != nil {
-		texts = appendSourceTexts(texts, at, volume, "configMap", "name", configMap.Name, configMap.Items)
+		texts = appendStringsOfSource(texts, at, volume, "configMap", "name", configMap.Name, configMap.Items)
 	}
 	if pvc != nil {
-		texts = appendSourceTexts(texts, at, volume, "persistentVolumeClaim", "claimName", pvc.ClaimName, nil)
+		texts = appendStringsOfSource(texts, at, volume, "persistentVolumeClaim", "claimName", pvc.ClaimName, nil)
 	}
 	return texts
 }
 
-func appendSourceTexts(texts []sourceText, at fieldLocation, volume, source, nameField, name string,
+func appendStringsOfSource(texts []volumeString, at fieldLocation, volume, source, nameField, name string,
 	items []corev1.KeyToPath,
-) []sourceText {
+) []volumeString {
 	at.source, at.field = source, nameField
-	texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: name, role: roleName})
+	texts = append(texts, volumeString{fieldLocation: at, volume: volume, text: name, kind: kindObjectName})
 	for i, item := range items {
 		at.inItem, at.itemIndex, at.field = true, i, "key"
-		texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: item.Key, role: roleKey})
+		texts = append(texts, volumeString{fieldLocation: at, volume: volume, text: item.Key, kind: kindItemKey})
 		at.field = "path"
-		texts = append(texts, sourceText{fieldLocation: at, volume: volume, text: item.Path, role: rolePath})
+		texts = append(texts, volumeString{fieldLocation: at, volume: volume, text: item.Path, kind: kindItemPath})
 	}
 	return texts
 }
 
-// sourceTextsOf returns the names, keys and paths of all templated volumes in list.
-func sourceTextsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []sourceText {
-	texts := make([]sourceText, 0, len(list))
+// volumeStringsOf returns the names, keys and paths of all templated volumes in list.
+func volumeStringsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []volumeString {
+	texts := make([]volumeString, 0, len(list))
 	for i := range list {
 		v := &list[i]
-		texts = appendVolumeTexts(texts, fieldLocation{listPath: listPath, index: i},
+		texts = appendVolumeStrings(texts, fieldLocation{listPath: listPath, index: i},
 			v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
 	}
 	return texts
@@ -100,14 +100,14 @@ var templatedVolumePlaceholder = rule.Rule[podTemplate]{
 
 func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	for _, t := range p.sourceTexts {
+	for _, t := range p.volumeStrings {
 		why := describeInvalidBraces(t.text)
 		if why == "" {
 			continue
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: t.path(), Element: t.volume, Value: t.text,
 			Message: why + ", and braces are not allowed here: " + placeholderAdvice}
-		if t.role == rolePath {
+		if t.kind == kindItemPath {
 			f.Severity = rule.Warn
 			f.Message = why + ": " + placeholderAdvice + " if one was meant"
 		}
@@ -116,21 +116,21 @@ func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 	return found
 }
 
-var volumePlaceholderLiteral = rule.Rule[podTemplate]{
+var placeholderInPlainVolume = rule.Rule[podTemplate]{
 	Name:    "volume-placeholder-literal",
 	Summary: "Placeholders are replaced only in `templatedVolumes`, not in `volumes`.",
 	Reads:   rule.ReadsValue,
-	Check:   checkVolumePlaceholderLiteral,
+	Check:   checkPlaceholderInPlainVolume,
 }
 
-// checkVolumePlaceholderLiteral reports placeholders in template.pod.volumes, where they are never replaced. It only warns,
+// checkPlaceholderInPlainVolume reports placeholders in template.pod.volumes, where they are never replaced. It only warns,
 // because an existing volume may work with literal braces, and must keep working.
-func checkVolumePlaceholderLiteral(p podTemplate) []rule.Finding {
+func checkPlaceholderInPlainVolume(p podTemplate) []rule.Finding {
 	var found []rule.Finding
 	base := p.templatePath.Child("pod", "volumes")
 	for i, v := range p.plainVolumes() {
 		at := fieldLocation{listPath: base, index: i}
-		texts := appendVolumeTexts(nil, at, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
+		texts := appendVolumeStrings(nil, at, v.Name, v.Secret, v.ConfigMap, v.PersistentVolumeClaim)
 		addPlaceholdersInJSON := func(name string, j *apiextensionsv1.JSON) {
 			// These sources are raw JSON, which is full of braces, so only the two exact placeholders are searched for.
 			if j == nil {
@@ -139,7 +139,7 @@ func checkVolumePlaceholderLiteral(p podTemplate) []rule.Finding {
 			for _, known := range []string{templating.PlaceholderNodeID, templating.PlaceholderNodePodName} {
 				if strings.Contains(string(j.Raw), known) {
 					at.field = name
-					texts = append(texts, sourceText{fieldLocation: at, volume: v.Name, text: known})
+					texts = append(texts, volumeString{fieldLocation: at, volume: v.Name, text: known})
 				}
 			}
 		}

@@ -25,7 +25,7 @@ type Object struct {
 func Objects(object any, related rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		p := templateOfKafka(o, nil, related)
+		p := templateOfKafka(o, nil /* no old version */, related)
 		p.nodes = nodesInheritingTemplatedVolumes(newKafkaWithPools(o, related).pools, related)
 		return p.referencedObjects()
 	case *apiv1.KafkaNodePool:
@@ -40,7 +40,7 @@ func Objects(object any, related rule.Related) []Object {
 
 func (p podTemplate) referencedObjects() []Object {
 	var objects []Object
-	nodes := nodesWithinLimit(p.nodes, p.sourceTexts)
+	nodes := nodesWithinByteLimit(p.nodes, p.volumeStrings)
 	for i, v := range p.templated {
 		at := p.templatedListPath.Index(i)
 		kind, name, optional := "", "", false
@@ -59,7 +59,7 @@ func (p podTemplate) referencedObjects() []Object {
 			continue
 		}
 		for _, n := range nodes {
-			if text := templating.Replace(name, n); explainInvalidText(roleName, text) == "" {
+			if text := templating.Replace(name, n); explainInvalidText(kindObjectName, text) == "" {
 				objects = append(objects, Object{Kind: kind, Name: text, Path: at, Node: n.ID})
 			}
 		}

@@ -14,25 +14,28 @@ import (
 
 // The rules in this file "expand" the names, keys and paths in templated volumes: they replace the placeholders {nodeId} and
 // {nodePodName} for each node. They then check that Kubernetes would accept the result. The rules named join-... check a Kafka
-// together with its node pools, and mark their findings as Joining.
+// together with its node pools. These resources can be applied in any order, so such a rule only warns until the operator has
+// reconciled the Kafka.
 
-var templatedVolumeExpansion = rule.Rule[podTemplate]{
+var invalidAfterReplacement = rule.Rule[podTemplate]{
 	Name:         "templated-volume-expansion",
 	Summary:      "A name, key or path is invalid after its placeholders are replaced.",
 	StopsCluster: true,
-	Check:        checkTemplatedVolumeExpansion,
+	Check:        checkInvalidAfterReplacement,
 }
 
-func checkTemplatedVolumeExpansion(p podTemplate) []rule.Finding {
-	texts := p.sourceTexts
+func checkInvalidAfterReplacement(p podTemplate) []rule.Finding {
+	texts := p.volumeStrings
 	if len(texts) == 0 {
 		return nil
 	}
 	var found []rule.Finding
-	nodesForID, nodesForPodName := nodesWithinLimit(representativeNodes(p.nodes, false), texts),
-		nodesWithinLimit(representativeNodes(p.nodes, true), texts)
+	// To bound the work, check only one node for each length of node ID, and for each length of pod name.
+	const usesPodName = true
+	nodesForID := nodesWithinByteLimit(representativeNodes(p.nodes, !usesPodName), texts)
+	nodesForPodName := nodesWithinByteLimit(representativeNodes(p.nodes, usesPodName), texts)
 	for _, t := range texts {
-		if t.role != rolePath && describeInvalidBraces(t.text) != "" {
+		if t.kind != kindItemPath && describeInvalidBraces(t.text) != "" {
 			continue // the rule templated-volume-placeholder reports this text
 		}
 		nodes := nodesForID
@@ -52,12 +55,12 @@ func checkTemplatedVolumeExpansion(p podTemplate) []rule.Finding {
 
 // findInvalidExpansion returns the first node for which a text expands to a value that Kubernetes rejects, and the reason. The
 // reason is empty if the text is valid for all nodes.
-func findInvalidExpansion(t sourceText, nodes []templating.Node) (templating.Node, string) {
+func findInvalidExpansion(t volumeString, nodes []templating.Node) (templating.Node, string) {
 	if !templating.HasPlaceholder(t.text) {
 		nodes = nodes[:1]
 	}
 	for _, n := range nodes {
-		if why := explainInvalidText(t.role, templating.Replace(t.text, n)); why != "" {
+		if why := explainInvalidText(t.kind, templating.Replace(t.text, n)); why != "" {
 			return n, why
 		}
 	}
@@ -65,30 +68,30 @@ func findInvalidExpansion(t sourceText, nodes []templating.Node) (templating.Nod
 }
 
 // explainInvalidText says why Kubernetes rejects an expanded name, key or path, or returns "" if the text is valid.
-func explainInvalidText(role textRole, text string) string {
-	switch role {
-	case roleName:
+func explainInvalidText(kind stringKind, text string) string {
+	switch kind {
+	case kindObjectName:
 		if !isDNSSubdomain(text) {
 			return "the name of a Secret, ConfigMap or claim must be 1 to 253 lowercase letters, digits, '-' and '.', and begin and end with a letter or digit"
 		}
-	case roleKey:
+	case kindItemKey:
 		if len(utilvalidation.IsConfigMapKey(text)) > 0 {
 			return "a key must be 1 to 253 letters, digits, '-', '_' and '.', and cannot be . or start with .."
 		}
-	case rolePath:
+	case kindItemPath:
 		return pathFaultMessages[templating.CheckItemPath(text)]
 	}
 	return ""
 }
 
-var kafkaTemplatedVolumeExpansion = rule.Rule[kafkaWithPools]{
+var kafkaInvalidAfterReplacement = rule.Rule[kafkaWithPools]{
 	Name:         "join-templated-volume-expansion",
 	Summary:      "A name in the Kafka's templated volumes becomes invalid when its placeholder is replaced for one of this pool's nodes.",
 	StopsCluster: true,
-	Check:        checkKafkaTemplatedVolumeExpansion,
+	Check:        checkKafkaInvalidAfterReplacement,
 }
 
-func checkKafkaTemplatedVolumeExpansion(in kafkaWithPools) []rule.Finding {
+func checkKafkaInvalidAfterReplacement(in kafkaWithPools) []rule.Finding {
 	if in.parseErr != nil {
 		return nil
 	}
@@ -97,8 +100,8 @@ func checkKafkaTemplatedVolumeExpansion(in kafkaWithPools) []rule.Finding {
 		return nil
 	}
 	p := podTemplate{templated: in.templated.Volumes, templatedListPath: in.templatedListPath(), nodes: nodes}
-	p.sourceTexts = sourceTextsOf(p.templated, p.templatedListPath)
-	faults := append(checkTemplatedVolumeExpansion(p), checkTemplatedVolumeItemsCollide(p)...)
+	p.volumeStrings = volumeStringsOf(p.templated, p.templatedListPath)
+	faults := append(checkInvalidAfterReplacement(p), checkTemplatedVolumeItemsCollide(p)...)
 	if len(faults) == 0 {
 		return nil
 	}
@@ -106,7 +109,7 @@ func checkKafkaTemplatedVolumeExpansion(in kafkaWithPools) []rule.Finding {
 	// rules that check the Kafka alone.
 	foundWithoutPools := map[string]bool{}
 	p.nodes = sampleNodeOfKafka(in.kafka)
-	for _, f := range append(checkTemplatedVolumeExpansion(p), checkTemplatedVolumeItemsCollide(p)...) {
+	for _, f := range append(checkInvalidAfterReplacement(p), checkTemplatedVolumeItemsCollide(p)...) {
 		foundWithoutPools[f.Path.String()] = true
 	}
 	var found []rule.Finding
@@ -119,20 +122,20 @@ func checkKafkaTemplatedVolumeExpansion(in kafkaWithPools) []rule.Finding {
 	return found
 }
 
-var poolTemplatedVolumeExpansion = rule.Rule[poolWithKafka]{
+var poolInvalidAfterReplacement = rule.Rule[poolWithKafka]{
 	Name:  "join-templated-volume-expansion",
-	Check: checkPoolTemplatedVolumeExpansion,
+	Check: checkPoolInvalidAfterReplacement,
 }
 
-// checkPoolTemplatedVolumeExpansion refuses a pool that inherits the Kafka's templated volumes if a name, key or path in them
+// checkPoolInvalidAfterReplacement refuses a pool that inherits the Kafka's templated volumes if a name, key or path in them
 // becomes invalid when its placeholders are replaced with the IDs and pod names of this pool's nodes.
-func checkPoolTemplatedVolumeExpansion(in poolWithKafka) []rule.Finding {
+func checkPoolInvalidAfterReplacement(in poolWithKafka) []rule.Finding {
 	if in.kafka == nil || !in.inheritsTemplatedVolumes || in.volumesUnknown || in.parseErr != nil || len(in.templated.Volumes) == 0 {
 		return nil
 	}
-	faults := checkTemplatedVolumeExpansion(podTemplate{
-		sourceTexts: sourceTextsOf(in.templated.Volumes, field.NewPath(in.templated.Path)),
-		nodes:       poolNodes(in.pool, in.related),
+	faults := checkInvalidAfterReplacement(podTemplate{
+		volumeStrings: volumeStringsOf(in.templated.Volumes, field.NewPath(in.templated.Path)),
+		nodes:         poolNodes(in.pool, in.related),
 	})
 	var found []rule.Finding
 	for _, fault := range faults {

@@ -48,12 +48,12 @@ type reservedNames struct {
 }
 
 var (
-	reservedKafka = reservedNames{
+	reservedKafkaVolumeNames = reservedNames{
 		always: regexp.MustCompile(`^(data(-[0-9]+)?|strimzi-tmp|kafka-metrics-and-logging|ready-files)$`),
 		// Strimzi adds rack-volume if the cluster uses rack awareness or node ports, and kube-api-access from version 1.2 on.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access)$`),
 	}
-	reservedConnect = reservedNames{
+	reservedConnectVolumeNames = reservedNames{
 		always: regexp.MustCompile(`^(strimzi-tmp|kafka-connect-configurations)$`),
 		// Strimzi adds a volume plugin-<name>-<hash> for every plugin that is mounted as an image.
 		sometimes: regexp.MustCompile(`^(rack-volume|kube-api-access|plugin-.+-[0-9a-f]+)$`),
@@ -69,9 +69,9 @@ func hasSluicePrefix(name string) bool { return strings.HasPrefix(name, "sluice-
 
 // reservedNamesByKind has the reserved volume names by kind.
 var reservedNamesByKind = map[string]reservedNames{
-	apiv1.KindKafka:             reservedKafka,
-	apiv1.KindKafkaNodePool:     reservedKafka,
-	apiv1.KindKafkaConnect:      reservedConnect,
+	apiv1.KindKafka:             reservedKafkaVolumeNames,
+	apiv1.KindKafkaNodePool:     reservedKafkaVolumeNames,
+	apiv1.KindKafkaConnect:      reservedConnectVolumeNames,
 	apiv1.KindKafkaMirrorMaker2: reservedMirrorMaker2,
 }
 

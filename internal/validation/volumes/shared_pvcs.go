@@ -12,7 +12,7 @@ import (
 
 // A templated volume is a volume whose source may contain the placeholders {nodeId} and {nodePodName}, so that each node gets
 // its own Secret, ConfigMap or PVC. The rules in this file warn if a PVC's name has no placeholder, so that several nodes would
-// mount the same PVC. The rules named join-... check a Kafka together with its node pools, and mark their findings as Joining.
+// mount the same PVC. The rules named join-... check a Kafka together with its node pools.
 
 var templatedVolumePVCShared = rule.Rule[podTemplate]{
 	Name:    "templated-volume-claim-shared",

@@ -24,7 +24,7 @@ var templatedVolumesMisplaced = rule.Rule[podTemplate]{
 
 func checkTemplatedVolumesMisplaced(p podTemplate) []rule.Finding {
 	var found []rule.Finding
-	for _, path := range p.misplacedPaths {
+	for _, path := range p.unsupportedFields {
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: path, Element: path.String(), Value: "templatedVolumes",
 			Message: "these pods have no node ID: templatedVolumes work only in spec.kafka.template.pod of a Kafka and in spec.template.pod " +

@@ -11,8 +11,7 @@ import (
 
 // A templated volume is a volume whose source may contain the placeholders {nodeId} and {nodePodName}, so that each node gets
 // its own Secret, ConfigMap or PVC. The rules in this file warn about templated volumes that no container mounts, or that a
-// pool's pods do not get. The rules named join-... check a Kafka together with its node pools, and mark their findings as
-// Joining.
+// pool's pods do not get. The rules named join-... check a Kafka together with its node pools.
 
 var templatedVolumeUnmounted = rule.Rule[podTemplate]{
 	Name:    "templated-volume-unmounted",
@@ -66,6 +65,8 @@ var poolTemplatedVolumesDropped = rule.Rule[poolWithKafka]{
 	Check:   checkPoolTemplatedVolumesDropped,
 }
 
+// checkPoolTemplatedVolumesDropped warns if a pool's pods lack some of the Kafka's templated volumes. A pool with its own pod
+// template has its own list of templated volumes, even an empty one, which replaces the Kafka's list.
 func checkPoolTemplatedVolumesDropped(in poolWithKafka) []rule.Finding {
 	if in.kafka == nil || in.inheritsTemplatedVolumes || in.volumesUnknown || in.parseErr != nil {
 		return nil

@@ -32,17 +32,17 @@ type podTemplate struct {
 	templated         []apiv1.TemplatedVolume
 	templatedListPath *field.Path
 	fromAnnotation    bool
-	annotationIgnored bool         // both the field and the annotation are set, and the field wins
-	rawAnnotation     string       // the annotation's unparsed value
-	sourceTexts       []sourceText // the names, keys and paths in the templated volumes
-	parseErr          error        // the error from parsing the annotation
+	annotationIgnored bool           // both the field and the annotation are set, and the field wins
+	rawAnnotation     string         // the annotation's unparsed value
+	volumeStrings     []volumeString // the names, keys and paths in the templated volumes
+	parseErr          error          // the error from parsing the annotation
 
 	secretVolumes     map[string]bool   // volumes that the operator may create for the object's Secrets
-	misplacedPaths    []*field.Path     // templatedVolumes in pod templates that do not support them, such as Cruise Control's
-	definesAllVolumes bool              // the pods get no volumes from another resource
-	runBySluice       bool              // Sluice runs these pods
+	unsupportedFields []*field.Path     // templatedVolumes in pod templates that do not support them, such as Cruise Control's
+	inheritsNoVolumes bool              // the pods get no volumes from another resource
+	runBySluice       bool              // the Kafka is handed over from Strimzi to Sluice, which runs these pods
 	nodes             []templating.Node // the nodes for which placeholders are replaced and checked
-	nodeCount         int64             // the number of nodes, if this object alone decides it
+	nodeCount         int64             // the number of nodes; 0 for a Kafka, whose pools decide it
 	oldKafka          *parsedKafka      // the old Kafka in an update; nil for other kinds
 }
 
@@ -64,15 +64,15 @@ var templateRules = []rule.Rule[podTemplate]{
 	volumeNameReserved,
 	templatedVolumeSource,
 	templatedVolumePlaceholder,
-	volumePlaceholderLiteral,
-	templatedVolumeExpansion,
+	placeholderInPlainVolume,
+	invalidAfterReplacement,
 	templatedVolumeItemsCollide,
 	templatedVolumePVCShared,
 	templatedVolumeUnmounted,
 	mountPlaceholder,
 	mountPath,
 	mountPathDuplicate,
-	mountOfNoVolume,
+	mountWithoutVolume,
 	templatedVolumeRemoved,
 }
 
@@ -116,7 +116,7 @@ func (p podTemplate) withTemplatedVolumes(annotations map[string]string) podTemp
 		p.templatedListPath = annotationPath()
 	}
 	p.rawAnnotation, p.annotationIgnored = text, hasAnnotation && len(volumesInField) > 0
-	p.sourceTexts = sourceTextsOf(p.templated, p.templatedListPath)
+	p.volumeStrings = volumeStringsOf(p.templated, p.templatedListPath)
 	return p
 }
 
@@ -146,10 +146,10 @@ func (p podTemplate) volumeNames() map[string]bool {
 func templateOfKafka(kafka, old *apiv1.Kafka, related rule.Related) podTemplate {
 	p := podTemplate{
 		kind: apiv1.KindKafka, templatePath: field.NewPath("spec", "kafka", "template"),
-		runBySluice:      kafka.HandedOver(),
-		nodes:            sampleNodeOfKafka(kafka),
-		misplacedPaths:   misplacedPathsInKafka(kafka),
-		mountedElsewhere: map[string]bool{},
+		runBySluice:       kafka.HandedOver(),
+		nodes:             sampleNodeOfKafka(kafka),
+		unsupportedFields: unsupportedTemplatedVolumesInKafka(kafka),
+		mountedElsewhere:  map[string]bool{},
 	}
 	p = p.withKafkaTemplate(kafka.Spec.Kafka.Template).withTemplatedVolumes(kafka.Annotations)
 	for i := range related.Pools {
@@ -170,12 +170,12 @@ func sampleNodeOfKafka(kafka *apiv1.Kafka) []templating.Node {
 	return []templating.Node{{ID: 0, PodName: kafka.Name + "-a-0"}}
 }
 
-// misplacedPathsInKafka returns the paths of the templatedVolumes fields in components that do not support them.
-func misplacedPathsInKafka(kafka *apiv1.Kafka) []*field.Path {
+// unsupportedTemplatedVolumesInKafka returns the paths of the templatedVolumes fields in components that do not support them.
+func unsupportedTemplatedVolumesInKafka(kafka *apiv1.Kafka) []*field.Path {
 	var paths []*field.Path
 	addComponent := func(component string, t *apiv1.OtherTemplate) {
 		if t != nil {
-			paths = append(paths, misplacedPathsInPod(field.NewPath("spec", component, "template", "pod"), t.Pod)...)
+			paths = append(paths, unsupportedTemplatedVolumesInPod(field.NewPath("spec", component, "template", "pod"), t.Pod)...)
 		}
 	}
 	if c := kafka.Spec.EntityOperator; c != nil {
@@ -190,7 +190,7 @@ func misplacedPathsInKafka(kafka *apiv1.Kafka) []*field.Path {
 	return paths
 }
 
-func misplacedPathsInPod(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
+func unsupportedTemplatedVolumesInPod(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
 	if t == nil || t.TemplatedVolumes == nil {
 		return nil
 	}
@@ -206,7 +206,7 @@ func templateOfPool(pool *apiv1.KafkaNodePool, related rule.Related) podTemplate
 		mountedElsewhere: map[string]bool{},
 	}
 	p = p.withKafkaTemplate(pool.Spec.Template).withTemplatedVolumes(pool.Annotations)
-	p.definesAllVolumes = p.pod != nil
+	p.inheritsNoVolumes = p.pod != nil
 	if related.Kafka != nil {
 		// A pool inherits each container template that it does not define itself, so the Kafka's mounts in those containers
 		// apply.

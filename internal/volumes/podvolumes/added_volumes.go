@@ -20,22 +20,24 @@ import (
 // volume in the owner's list that it does not have yet. Entries that would make the pod invalid are skipped, and so are
 // duplicate names.
 //
-// A mount may still be dangling after that. If the mount was removed from the owner in the meantime, the plan removes or
-// replaces it. Otherwise the pod is not changed at all, and the API server refuses it.
+// A mount may still be dangling after that. If the user has removed the mount from the owner since Strimzi wrote the pod's
+// StrimziPodSet, the plan removes the mount, or replaces it with the owner's current mount at the same path. Otherwise the pod
+// is not changed at all, and the API server refuses it.
 func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	if len(Dangling(pod)) == 0 {
+		// The volume of every mount exists, so there is nothing to add.
 		return Plan{Reason: "every mount names a volume"}, nil
 	}
 	var plan Plan
-	ownerList, err := owners.Applied(id)
+	volumeList, err := owners.Applied(id)
 	switch {
 	case errors.Is(err, ErrNoOwner):
 		plan.warn(field.NewPath("metadata", "labels"), err.Error())
 	case err != nil:
-		plan.warn(field.NewPath(ownerList.Path), appendOwnerName(err.Error(), ownerList))
+		plan.warn(field.NewPath(volumeList.Path), appendOwnerName(err.Error(), volumeList))
 	}
-	desired := plan.expandValidVolumes(pod, id.Node, ownerList)
-	resultingVolumes := plan.addMissingVolumes(pod, desired, ownerList)
+	desired := plan.expandValidVolumes(pod, id.Node, volumeList)
+	resultingVolumes := plan.addMissingVolumes(pod, desired, volumeList)
 
 	volumeNames := volumeNamesOf(pod.Spec.Volumes).Union(volumeNamesOf(plan.Add))
 	if err == nil {
@@ -58,7 +60,7 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 		plan.Hash = hash
 	}
 	plan.Reason = fmt.Sprintf("adding %d of %d templated volumes of %s %s",
-		len(plan.Add), len(ownerList.Volumes), ownerList.Kind, ownerList.Name)
+		len(plan.Add), len(volumeList.Volumes), volumeList.Kind, volumeList.Name)
 	return plan, nil
 }
 
@@ -93,7 +95,7 @@ func (p Plan) Empty() bool { return len(p.Add) == 0 && len(p.Outdated) == 0 && p
 // addMissingVolumes adds the desired volumes that the pod lacks to the plan. It returns the desired volumes that the pod will
 // have, including those that it already has.
 func (p *Plan) addMissingVolumes(
-	pod *corev1.Pod, desired []corev1.Volume, ownerList templating.Applied,
+	pod *corev1.Pod, desired []corev1.Volume, volumeList templating.Applied,
 ) (resultingVolumes []corev1.Volume) {
 	podVolumes := volumesByName(pod.Spec.Volumes)
 	for _, volume := range desired {
@@ -106,7 +108,7 @@ func (p *Plan) addMissingVolumes(
 			resultingVolumes = append(resultingVolumes, volume)
 		default:
 			p.warn(field.NewPath("spec", "volumes").Key(volume.Name),
-				appendOwnerName("the pod already has another volume of this name, which is kept", ownerList))
+				appendOwnerName("the pod already has another volume of this name, which is kept", volumeList))
 		}
 	}
 	return resultingVolumes
@@ -114,17 +116,17 @@ func (p *Plan) addMissingVolumes(
 
 // expandValidVolumes replaces the placeholders in the owner's templated volumes for one node. It returns the valid volumes, and
 // adds a warning to the plan for each invalid or duplicate entry.
-func (p *Plan) expandValidVolumes(pod *corev1.Pod, node templating.Node, ownerList templating.Applied) (desired []corev1.Volume) {
+func (p *Plan) expandValidVolumes(pod *corev1.Pod, node templating.Node, volumeList templating.Applied) (desired []corev1.Volume) {
 	ephemeralPVCs := ephemeralPVCNames(pod)
 	seen := sets.New[string]()
-	for i, entry := range ownerList.Volumes {
+	for i, entry := range volumeList.Volumes {
 		volume := templating.Expand(entry, node)
 		msg := explainInvalidVolume(entry, volume, ephemeralPVCs)
 		if msg == "" && seen.Has(volume.Name) {
 			msg = fmt.Sprintf("%q is a duplicate: the first one is used", volume.Name)
 		}
 		if msg != "" {
-			p.warn(field.NewPath(ownerList.Path).Index(i), appendOwnerName("left out of the pod: "+msg, ownerList))
+			p.warn(field.NewPath(volumeList.Path).Index(i), appendOwnerName("left out of the pod: "+msg, volumeList))
 			continue
 		}
 		seen.Insert(volume.Name)
@@ -137,6 +139,6 @@ func (p *Plan) warn(path *field.Path, message string) {
 	p.Warnings = append(p.Warnings, Warning{Path: path, Message: message})
 }
 
-func appendOwnerName(message string, ownerList templating.Applied) string {
-	return fmt.Sprintf("%s (%s %s)", message, ownerList.Kind, ownerList.Name)
+func appendOwnerName(message string, volumeList templating.Applied) string {
+	return fmt.Sprintf("%s (%s %s)", message, volumeList.Kind, volumeList.Name)
 }

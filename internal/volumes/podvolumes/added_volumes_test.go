@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestPodGetsOnlyTheValidTemplatedVolumesThatItLacks(t *testing.T) {
+func TestPodGetsItsMissingVolumesIfTheyAreValid(t *testing.T) {
 	creds := templatedSecret("creds", "creds-{nodeId}")
 	extra := templatedSecret("extra", "{nodePodName}")
 	claim := apiv1.TemplatedVolume{Name: "audit", PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "audit-{nodeId}"}}
@@ -220,7 +220,7 @@ func TestPodThatAlreadyGotItsTemplatedVolumesIsNotChangedAgain(t *testing.T) {
 	}
 }
 
-func TestWarningAboutManyMountsWithoutAVolumeListsOnlyThree(t *testing.T) {
+func TestWarningShowsOnlyThreeMountsWhenManyLackAVolume(t *testing.T) {
 	var mounts []string
 	for i := range 60 {
 		mounts = append(mounts, fmt.Sprintf("v%d", i))

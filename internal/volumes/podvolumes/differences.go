@@ -13,11 +13,12 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Difference is a desired volume that a pod lacks, or has with other settings.
+// Difference is a desired volume that a pod lacks, or has with other settings. The desired volumes come from templated volumes,
+// whose placeholders, such as {nodeId}, are replaced for each node.
 type Difference struct {
 	// Actual is the pod's volume; nil if the pod has no volume of that name.
 	Actual *corev1.Volume
-	// Desired is the volume that the template describes.
+	// Desired is the templated volume, with its placeholders replaced.
 	Desired corev1.Volume
 }
 
@@ -38,13 +39,13 @@ func Differences(pod *corev1.Pod, desired []corev1.Volume) []Difference {
 // owners are the resources that list the pod's templated volumes, such as its Kafka and KafkaNodePool. Overridden fails if one
 // of them is missing, or if the list cannot be parsed.
 func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, error) {
-	ownerList, err := owners.Applied(id)
+	volumeList, err := owners.Applied(id)
 	if err != nil {
 		return nil, err
 	}
 	var scratchPlan Plan // collects warnings, which are discarded
 	var out []Difference
-	for _, d := range Differences(pod, scratchPlan.expandValidVolumes(pod, id.Node, ownerList)) {
+	for _, d := range Differences(pod, scratchPlan.expandValidVolumes(pod, id.Node, volumeList)) {
 		if d.Actual != nil {
 			out = append(out, d)
 		}

@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// ErrNoIdentity means that a pod's labels and name identify neither a Kafka node nor a Connect or MirrorMaker 2 worker. Such
-// a pod may be a copy that was made for debugging.
+// ErrNoIdentity means that a pod's labels and name identify neither a Kafka node nor a Connect or MirrorMaker 2 worker. The
+// word "node" in the text means such a node or worker, not a Kubernetes node. The pod may be a copy that was made for
+// debugging.
 var ErrNoIdentity = errors.New("not a pod of a node")
 
 // Identity says which node of which cluster a pod runs, according to its labels and name.

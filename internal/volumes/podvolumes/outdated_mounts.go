@@ -15,10 +15,10 @@ import (
 // KafkaMirrorMaker2). The lag occurs because Strimzi performs manual restarts, and finishes a rolling restart, before it
 // updates the StrimziPodSet (reconcile in its KafkaReconciler).
 //
-// Suppose that a user removes or renames a templated volume and its mount during that time. A new pod still has the old mount,
-// but gets no volume for it. The API server would refuse that pod, and the node would stay down until Strimzi gives up waiting
-// for it. To prevent that, Sluice removes the old mount, or replaces it with the owners' current mount. Strimzi restarts the
-// pod again when it has updated the StrimziPodSet.
+// Suppose that a user removes or renames a templated volume (a volume with per-node placeholders such as {nodeId}) and its
+// mount during that time. A new pod still has the old mount, but gets no volume for it. The API server would refuse that pod,
+// and the node would stay down until Strimzi gives up waiting for it. To prevent that, Sluice removes the old mount, or
+// replaces it with the owners' current mount. Strimzi restarts the pod again when it has updated the StrimziPodSet.
 
 // OutdatedMount is a mount that was removed from the owners' templates together with its volume.
 type OutdatedMount struct {
@@ -32,8 +32,8 @@ type OutdatedMount struct {
 
 // outdatedMounts returns the mounts of a pod whose volume is not in volumeNames. It returns them only if they are all outdated,
 // which means that the owners dropped them in a change that Strimzi has not reconciled yet. Otherwise it returns nil.
-func outdatedMounts(pod *corev1.Pod, volumeNames sets.Set[string], id Identity, owners Owners) []OutdatedMount {
-	mainTemplate, initTemplate, hasUnreconciledChange := owners.containerTemplates(id)
+func outdatedMounts(pod *corev1.Pod, volumeNames sets.Set[string], podIdentity Identity, owners Owners) []OutdatedMount {
+	mainTemplate, initTemplate, hasUnreconciledChange := owners.containerTemplates(podIdentity)
 	if !hasUnreconciledChange {
 		return nil
 	}
@@ -69,11 +69,11 @@ func outdatedMounts(pod *corev1.Pod, volumeNames sets.Set[string], id Identity, 
 
 // containerTemplates returns the templates of a pod's containers, and whether an owner has a change that Strimzi has not
 // reconciled. The owners must exist.
-func (o Owners) containerTemplates(id Identity) (mainTemplate, initTemplate *apiv1.ContainerTemplate, hasUnreconciledChange bool) {
+func (o Owners) containerTemplates(podIdentity Identity) (mainTemplate, initTemplate *apiv1.ContainerTemplate, hasUnreconciledChange bool) {
 	// Generation 1 is the creation of the resource and not a change, so no mount can be outdated yet.
 	isUnreconciled := func(generation, observed int64) bool { return generation > max(observed, 1) }
 	var t *apiv1.ConnectTemplate
-	switch id.Component {
+	switch podIdentity.Component {
 	case apiv1.ComponentKafkaConnect:
 		t, hasUnreconciledChange = o.Connect.Spec.Template, isUnreconciled(o.Connect.Generation, o.Connect.Status.ObservedGeneration)
 	case apiv1.ComponentMirrorMaker2:

@@ -175,7 +175,7 @@ func FuzzList(f *testing.F) {
 	})
 }
 
-func TestErrorForAnInvalidTemplatedVolumesAnnotationNamesNoGoTypes(t *testing.T) {
+func TestErrorUsesPlainWordsWhenTheAnnotationIsInvalid(t *testing.T) {
 	for annotation, want := range map[string]string{
 		"{name: a}":     "it is a single value",
 		"[a]":           "an item has no fields",

@@ -80,7 +80,7 @@ func TestExpandReplacesPlaceholdersInAVolume(t *testing.T) {
 	}
 }
 
-func TestChangingAnExpandedVolumeLeavesItsTemplateUnchanged(t *testing.T) {
+func TestReplacingPlaceholdersReturnsADeepCopyOfTheVolume(t *testing.T) {
 	in := apiv1.TemplatedVolume{Name: "v", Secret: &corev1.SecretVolumeSource{
 		SecretName: "s", DefaultMode: ptr.To[int32](1), Items: []corev1.KeyToPath{{Key: "k", Path: "p"}},
 	}}
@@ -111,7 +111,7 @@ func TestReplaceSubstitutesOnlyKnownPlaceholders(t *testing.T) {
 	}
 }
 
-func TestTextInBracesIsClassifiedAsKnownUnknownOrUnclosedPlaceholder(t *testing.T) {
+func TestParserFindsValidPlaceholdersAndReportsInvalidOnes(t *testing.T) {
 	tests := map[string]struct {
 		in             string
 		known, unknown []string

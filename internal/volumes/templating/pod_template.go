@@ -30,7 +30,7 @@ func (a Applied) InAnnotation() bool { return a.Path == pathInAnnotation }
 func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error) {
 	if pool != nil {
 		pod := podTemplate(pool.Spec.Template)
-		a, fromAnnotation, err := readOwnerList(apiv1.KindKafkaNodePool, pool.Name, pathInOtherKinds, pod, pool.Annotations)
+		a, fromAnnotation, err := readTemplatedVolumes(apiv1.KindKafkaNodePool, pool.Name, pathInOtherKinds, pod, pool.Annotations)
 		if pod != nil || fromAnnotation {
 			return a, err
 		}
@@ -38,7 +38,7 @@ func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error
 	if kafka == nil {
 		return Applied{}, nil
 	}
-	a, _, err := readOwnerList(apiv1.KindKafka, kafka.Name, pathInKafka, podTemplate(kafka.Spec.Kafka.Template), kafka.Annotations)
+	a, _, err := readTemplatedVolumes(apiv1.KindKafka, kafka.Name, pathInKafka, podTemplate(kafka.Spec.Kafka.Template), kafka.Annotations)
 	return a, err
 }
 
@@ -58,12 +58,13 @@ func forWorkers(kind, name string, t *apiv1.ConnectTemplate, annotations map[str
 	if t != nil {
 		pod = t.Pod
 	}
-	a, _, err := readOwnerList(kind, name, pathInOtherKinds, pod, annotations)
+	a, _, err := readTemplatedVolumes(kind, name, pathInOtherKinds, pod, annotations)
 	return a, err
 }
 
-// readOwnerList reads the templated volumes of one resource. The bool result reports whether they come from the annotation.
-func readOwnerList(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (Applied, bool, error) {
+// readTemplatedVolumes reads the templated volumes of one resource. The bool result reports whether they come from the
+// annotation.
+func readTemplatedVolumes(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (Applied, bool, error) {
 	var field []apiv1.TemplatedVolume
 	if pod != nil {
 		field = pod.TemplatedVolumes

@@ -118,7 +118,7 @@ func TestConnectAndMirrorMaker2GetTemplatedVolumesFromTheirOwnPodTemplate(t *tes
 	}
 }
 
-func TestNodePoolOverridesTheKafkasPodAndContainerTemplatesIndependently(t *testing.T) {
+func TestNodePoolInheritsEachTemplateThatItDoesNotDefine(t *testing.T) {
 	mounts := func(name string) *apiv1.ContainerTemplate {
 		return &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: name}}}
 	}

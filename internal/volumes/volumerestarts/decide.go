@@ -23,8 +23,9 @@ import (
 //
 // Each restart is first written to a restart record. That is an annotation on the pod's owner, the resource that lists its
 // templated volumes. If the new pod still lacks the desired volumes, the restart did not help. No other pod of that owner is
-// then restarted until the desired volumes change or the record is removed. There is one exception: if Sluice's pod webhook
-// gave the new pod the volumes of an outdated list, that pod is restarted once more.
+// then restarted until the desired volumes change or the record is removed. There is one exception: Sluice's pod webhook may
+// not have seen the owner's latest change yet, and so may give the new pod the previous volumes. That pod is restarted once
+// more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Undecided: true, Reason: why}
@@ -96,6 +97,7 @@ type MissingPod struct {
 func missingPods(states []*podState) []MissingPod {
 	var out []MissingPod
 	for _, pod := range states {
+		// Strimzi cannot create a missing pod while an unrelated pod has the same name.
 		if pod.phase == podMissing && !pod.NameTaken && pod.needsWebhook {
 			out = append(out, MissingPod{Name: pod.Name, Set: pod.Set, Owner: pod.owner()})
 		}
@@ -219,5 +221,5 @@ func isRestartAllowed(c *Cluster, pod *podState) bool {
 			return value == "true"
 		}
 	}
-	return pod.ownerList.InAnnotation()
+	return pod.volumeList.InAnnotation()
 }

@@ -280,7 +280,7 @@ func TestConnectAndMirrorMaker2PodsWithOutdatedVolumesAreRestarted(t *testing.T)
 	}
 }
 
-func TestPodStaysInTheVolumeRestartsAnnotationUntilItNoLongerNeedsARestart(t *testing.T) {
+func TestRestartIsRememberedUntilThePodNeedsNoFurtherRestart(t *testing.T) {
 	none := []OwnerRecord{{Owner: kafkaC, Record: Record{}}}
 	tests := map[string]struct {
 		cluster *Cluster

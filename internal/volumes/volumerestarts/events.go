@@ -21,11 +21,12 @@ func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []
 		var ownerPods []*podState
 		for _, pod := range states {
 			// A pod whose owner is unknown is reported on the Kafka, KafkaConnect or KafkaMirrorMaker2.
-			if pod.owner() == o || pod.ownerList.Kind == "" && o.Kind == c.clusterKind() {
+			if pod.owner() == o || pod.volumeList.Kind == "" && o.Kind == c.clusterKind() {
 				ownerPods = append(ownerPods, pod)
 			}
 		}
 		out = append(out, pendingRestartWarnings(c, o, ownerPods)...)
+		// Sluice stops restarting an owner's pods if a restart did not help, or if its record of restarts cannot be parsed.
 		out = append(out, stoppedRestartsWarnings(o, records)...)
 		out = append(out, overriddenVolumeWarnings(o, ownerPods)...)
 		out = append(out, uncheckedPodWarnings(o, ownerPods)...)

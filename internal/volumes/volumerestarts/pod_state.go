@@ -52,14 +52,16 @@ type podState struct {
 	id           podvolumes.Identity
 	volumeStatus volumeStatus
 	phase        podPhase
-	// ownerList is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
-	ownerList templating.Applied
+	// volumeList is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
+	volumeList templating.Applied
 	// drift lists the volumes that would differ in a new pod.
 	drift []podvolumes.Difference
-	// desiredHash is a hash of the volumes that the webhook would add to a new pod.
-	desiredHash string
-	// webhookHash is the hash that the webhook would write to a new pod's annotation sluice.dev/templated-volumes.
-	webhookHash string
+	// addedVolumesHash is a hash of only the volumes that the webhook would add to a new pod. It is stored with each restart,
+	// to notice when the desired volumes change.
+	addedVolumesHash string
+	// expectedHashAnnotation is what the webhook would write to a new pod's annotation sluice.dev/templated-volumes. That hash
+	// also covers the templated volumes that the StrimziPodSet already has.
+	expectedHashAnnotation string
 	// needsWebhook reports whether the webhook would add a volume to a new pod, or correct one of its mounts.
 	needsWebhook bool
 	// restartAllowed reports whether the user permits Sluice to restart the pod (see apiv1.AnnotationRollVolumes).
@@ -70,7 +72,7 @@ type podState struct {
 	overridingVolumes []podvolumes.Difference
 }
 
-func (p *podState) owner() Owner { return Owner{Kind: p.ownerList.Kind, Name: p.ownerList.Name} }
+func (p *podState) owner() Owner { return Owner{Kind: p.volumeList.Kind, Name: p.volumeList.Name} }
 
 // isMarkedForRestart reports whether Strimzi was asked to restart the pod.
 func (p *podState) isMarkedForRestart() bool {
@@ -102,7 +104,7 @@ func newPodState(c *Cluster, pod Pod) *podState {
 }
 
 // simulateAdmission returns the volumes that the webhook would add to a new pod. It also sets the fields of p that it computes
-// along the way, such as id, ownerList and the hashes.
+// along the way, such as id, volumeList and the hashes.
 func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 	if p.Entry == nil {
 		return nil, errUnreadablePodSetEntry
@@ -112,11 +114,11 @@ func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 		return nil, err
 	}
 	owners := c.ownersOfPod(p.id)
-	ownerList, err := owners.Applied(p.id)
+	volumeList, err := owners.Applied(p.id)
 	if errors.Is(err, podvolumes.ErrNoOwner) {
 		return nil, err
 	}
-	p.ownerList = ownerList
+	p.volumeList = volumeList
 	if err != nil {
 		return nil, err
 	}
@@ -134,8 +136,8 @@ func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s",
 			formatMounts(plan.Dangling))
 	}
-	p.webhookHash, p.needsWebhook = plan.Hash, len(plan.Add)+len(plan.Outdated) > 0
-	p.desiredHash, err = podvolumes.Hash(plan.Add)
+	p.expectedHashAnnotation, p.needsWebhook = plan.Hash, len(plan.Add)+len(plan.Outdated) > 0
+	p.addedVolumesHash, err = podvolumes.Hash(plan.Add)
 	return plan.Add, err
 }
 

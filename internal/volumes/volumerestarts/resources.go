@@ -16,7 +16,8 @@ import (
 type Cluster struct {
 	// Component says which of the three kinds the cluster is, as a value such as apiv1.ComponentKafka.
 	Component string
-	// Owners has the cluster's Kafka, KafkaConnect or KafkaMirrorMaker2; the field is nil if that resource does not exist.
+	// Owners has the cluster's resource in Owners.Kafka, Owners.Connect or Owners.MirrorMaker2. All three are nil if the
+	// resource does not exist.
 	// Owners.Pool is not used, because a cluster can have several pools.
 	Owners podvolumes.Owners
 	// Pools of a Kafka, by name.
@@ -43,7 +44,8 @@ type Pod struct {
 }
 
 // Owner names a resource that can list templated volumes (volumes with per-node placeholders such as {nodeId}): a Kafka,
-// KafkaNodePool, KafkaConnect or KafkaMirrorMaker2.
+// KafkaNodePool, KafkaConnect or KafkaMirrorMaker2. It is unrelated to Kubernetes owner references. An Owner only names one
+// resource, whereas podvolumes.Owners has the objects themselves.
 type Owner struct {
 	Kind, Name string
 }
@@ -97,7 +99,7 @@ func (c *Cluster) owners() []Owner {
 	return out
 }
 
-// ownersOfPod returns the owners of one pod.
+// ownersOfPod returns the resources that can list the templated volumes of one pod.
 func (c *Cluster) ownersOfPod(id podvolumes.Identity) podvolumes.Owners {
 	owners := c.Owners
 	owners.Pool = c.Pools[id.Pool]

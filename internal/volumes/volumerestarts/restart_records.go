@@ -86,7 +86,7 @@ func (a Attempt) hasFailed(pod *podState) bool {
 // false.
 func (p *podState) gotOutdatedVolumeList() bool {
 	hashOnPod := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
-	return hashOnPod != "" && hashOnPod != p.webhookHash
+	return hashOnPod != "" && hashOnPod != p.expectedHashAnnotation
 }
 
 // canForgetAttempt reports whether a restart can be removed from the record of owner o. That is so in these cases:
@@ -104,7 +104,7 @@ func canForgetAttempt(attempt Attempt, pod *podState, o Owner) bool {
 	case pod.volumeStatus == volumesCurrent || pod.owner() != o:
 		return true
 	}
-	return pod.Live.UID != attempt.UID && pod.desiredHash != attempt.Desired
+	return pod.Live.UID != attempt.UID && pod.addedVolumesHash != attempt.Desired
 }
 
 // areRestartsStopped reports whether no pod may be restarted for an owner.
@@ -130,7 +130,7 @@ func (r *restartRecords) podBeingReplaced(states []*podState) string {
 // recordRestart records the restart of a pod.
 func (r *restartRecords) recordRestart(pod *podState) {
 	_, again := r.updated[pod.owner()][pod.Name]
-	r.updated[pod.owner()][pod.Name] = Attempt{UID: pod.Live.UID, Desired: pod.desiredHash, Again: again}
+	r.updated[pod.owner()][pod.Name] = Attempt{UID: pod.Live.UID, Desired: pod.addedVolumesHash, Again: again}
 }
 
 func (r *restartRecords) changedRecords() []OwnerRecord {

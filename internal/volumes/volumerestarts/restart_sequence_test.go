@@ -46,7 +46,7 @@ func idOf(p *Pod) (n int64) {
 	return n
 }
 
-func TestPodsWithOutdatedVolumesAreRestartedAtMostOnceEach(t *testing.T) {
+func TestEachPodIsRestartedAtMostOnceWhenItsVolumesChange(t *testing.T) {
 	helps := func(name string) string { return "creds-" + name[len("c-brokers-"):] }
 	tests := map[string]struct {
 		pods  []Pod
@@ -119,7 +119,7 @@ func (s *creator) noteHashes(t *testing.T) {
 	}
 }
 
-func TestPodThatGotAnOutdatedVolumeListIsRestartedOnceMore(t *testing.T) {
+func TestPodIsRestartedTwiceIfTheWebhookMissedTheLatestChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		late int
 		want map[string]int
