@@ -198,7 +198,7 @@ func TestMessagesSuggestScalingANodePoolToZeroOnlyIfItHasNoControllers(t *testin
 				for _, f := range slices.Concat(r.Refusals, r.Warnings) {
 					text += f.Message
 				}
-				if strings.Contains(text, " to 0") == slices.Contains(list, apiv1.RoleController) || strings.Contains(text, "role broker") != (len(list) == 2) {
+				if strings.Contains(text, " to 0") == slices.Contains(list, apiv1.RoleController) || strings.Contains(text, "remove broker from") != (len(list) == 2) {
 					t.Errorf("for the roles %q: %s", list, text)
 				}
 			}

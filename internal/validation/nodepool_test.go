@@ -226,11 +226,11 @@ func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 		},
 		"that there was nothing is of the past": {
 			old: five, pool: pool("a", 4), seen: &facts.Cluster{Brokers: []facts.Broker{{ID: 4, Replicas: new(int64)}}}, want: []string{scaleDown},
-			text: []string{"broker 4 would leave the cluster; it does so once it is known to hold no replicas"},
+			text: []string{"broker 4 would leave the cluster; that waits until it is known to hold no replicas"},
 		},
 		"that there was nothing does not help where nobody checks": {
 			old: five, pool: pool("a", 4), kafka: kafka(skipCheck), seen: &facts.Cluster{Brokers: []facts.Broker{{ID: 4, Replicas: new(int64)}}}, want: []string{scaleDown},
-			text: []string{"broker 4 would leave the cluster; replicas that are there by then are lost"},
+			text: []string{"broker 4 would leave the cluster; any replicas added before the removal are lost"},
 		},
 		"what was observed before Kafka stopped answering is outdated": {
 			old: five, pool: pool("a", 3), seen: unanswered(observe(3, 0, 1, 2, 3, 4)), want: []string{scaleDown},

@@ -38,7 +38,7 @@ var annotationFormats = []struct {
 }{
 	{connectKind, annotationUseConnectors, regexp.MustCompile(`(?i)^(true|false)$`), "true or false"},
 	{connectorKind, "strimzi.io/restart", regexp.MustCompile(`(?i)^(\s*(true|false|)\s*|` + restartArguments + `)$`),
-		"true, or includeTasks, onlyFailed or both"},
+		`"true", "includeTasks", "onlyFailed" or "includeTasks,onlyFailed"`},
 	{connectorKind, "strimzi.io/restart-task", regexp.MustCompile(`^[-+]?\d+$`), "the number of a task"},
 	{mirrorMakerKind, "strimzi.io/restart-connector", regexp.MustCompile(`(?i)^[^:]+->[^:]+(:` + restartArguments + `)?$`),
 		"a connector such as a->b.MirrorSourceConnector, optionally with :includeTasks,onlyFailed"},

@@ -45,7 +45,7 @@ func checkBuild(in input) []rule.Finding {
 		return found
 	}
 	if image := output.Get("image"); !image.IsEmpty() && image.Text() == in.spec.Get("image").Text() {
-		found = append(found, image.Refuse("spec.image is the image that the build starts from, and must be another one: remove spec.image, or change this"))
+		found = append(found, image.Refuse("must differ from spec.image, which is the base image of the build: remove spec.image, or choose another output image"))
 	}
 	return append(found, in.checkBuildOptions(output)...)
 }
@@ -70,7 +70,7 @@ func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 			}
 		}
 	}
-	const buildahWarning = "Strimzi rejects it if it builds with Buildah, its default: use only "
+	const buildahWarning = "Strimzi rejects this option with Buildah, the default image builder: use only "
 	forEachDisallowed("additionalKanikoOptions", kanikoOptions, func(o untyped.Value) {
 		found = append(found, o.Refuse("Strimzi rejects it: use only "+strings.Join(kanikoOptions, ", ")))
 	})

@@ -44,9 +44,9 @@ func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Findi
 	f := rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String()}
 	switch {
 	case r.Name == "" && r.Key == "":
-		f.Message = fmt.Sprintf("set the name of the %s with %s, and its key", kind, content)
+		f.Message = fmt.Sprintf("set the name of the %s that contains %s, and the key within it", kind, content)
 	case r.Name == "":
-		f.Path, f.Message = path.Child("name"), fmt.Sprintf("set the name of the %s with %s", kind, content)
+		f.Path, f.Message = path.Child("name"), fmt.Sprintf("set the name of the %s that contains %s", kind, content)
 	case r.Key == "":
 		f.Path, f.Message = path.Child("key"), fmt.Sprintf("set the key under which the %s has %s", kind, content)
 	default:
@@ -110,7 +110,7 @@ func checkAllowList(path *field.Path, list []string) []rule.Finding {
 		if fault := ExpressionFault(expression); fault != "" {
 			found = append(found, rule.Finding{
 				Path: path.Index(i), Element: path.String(), Value: expression,
-				Message: fmt.Sprintf("Strimzi rejects what is no regular expression (%s): write one such as kafka_server.*", fault),
+				Message: fmt.Sprintf("Strimzi rejects this invalid regular expression (%s): write a valid one, such as kafka_server.*", fault),
 			})
 		}
 	}

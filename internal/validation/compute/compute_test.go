@@ -32,7 +32,7 @@ func TestInvalidResourcesAndHeapSizesAreRefused(t *testing.T) {
 		`jvmOptions: {-Xms: 512MB}`:                                                         "write 512m ",
 		`jvmOptions: {-Xmx: 1.5g}`:                                                          "write 1536m ",
 		`jvmOptions: {-Xmx: much}`:                                                          "write a whole number",
-		`jvmOptions: {-Xmx: "2048"}`:                                                        "counts bytes",
+		`jvmOptions: {-Xmx: "2048"}`:                                                        "is in bytes",
 		`jvmOptions: {-Xmx: 0g}`:                                                            "without a heap",
 		`jvmOptions: {-Xmx: 99999999999999g}`:                                               "such a large heap",
 		`jvmOptions: {-Xms: 2049m, -Xmx: 2g}`:                                               `spec.jvmOptions.-Xms: Invalid value: "2049m": Java does not start if this is above -Xmx, which is 2g`,

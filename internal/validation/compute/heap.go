@@ -74,7 +74,7 @@ func parseHeapSize(text string, minBytes float64) (bytes float64, fault string) 
 	case err != nil || bytes >= math.MaxUint64:
 		return 0, "Java does not start with such a large heap: write a size such as 2g"
 	case bytes > 0 && bytes < minBytes:
-		return 0, "Java does not start with such a small heap, and a number alone counts bytes: write a size such as 512m or 2g"
+		return 0, "Java does not start with such a small heap, and a number without a unit is in bytes: write a size such as 512m or 2g"
 	}
 	return bytes, ""
 }

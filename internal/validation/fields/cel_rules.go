@@ -13,7 +13,7 @@ var celRules = map[string]func(given map[string]any) celViolation{
 	// The rules for rack.
 	"02411172": func(given map[string]any) celViolation {
 		return requireString(given, "topologyKey", given["type"] == nil || given["type"] == apiv1.RackTopologyLabel,
-			"the label of nodes that has their rack")
+			"the node label whose value is the rack")
 	},
 	"8b470f82": func(given map[string]any) celViolation {
 		return requireString(given, "envVarName", given["type"] == apiv1.RackEnvironmentVariable, "the variable that has the rack")

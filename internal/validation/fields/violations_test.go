@@ -87,7 +87,7 @@ var violationCases = map[string]struct{ object, want, sluice string }{
 	"no value":                    {variable(``), "spec.template.kafkaContainer.env[0]: add the field value or valueFrom", warns},
 	"a field of the pod":          {variable(`valueFrom: {fieldRef: {fieldPath: status.podIP}}`), "spec.template.kafkaContainer.env[0].valueFrom: add the field secretKeyRef or configMapKeyRef", accepts},
 	"a rack":                      {kafka(`rack: {topologyKey: zone}`, ``), "", accepts},
-	"a rack without a key":        {kafka(`rack: {}`, ``), "spec.kafka.rack.topologyKey: add this field: the label of nodes that has their rack", warns},
+	"a rack without a key":        {kafka(`rack: {}`, ``), "spec.kafka.rack.topologyKey: add this field: the node label whose value is the rack", warns},
 	"an empty variable of a rack": {kafka(`rack: {type: environment-variable, envVarName: ""}`, ``), "spec.kafka.rack.envVarName: must be the variable that has the rack", warns},
 	"an exporter without rules": {
 		kafka(`metricsConfig: {type: jmxPrometheusExporter}`, ``), "spec.kafka.metricsConfig.valueFrom: add this field: the exporter reads its rules from a ConfigMap", warns,

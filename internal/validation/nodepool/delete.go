@@ -85,7 +85,7 @@ func checkDeletionReplicas(in input) []rule.Finding {
 		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true",
 		replicasAtRisk, apiv1.AnnotationSkipScaleDownCheck)
 	if nodepool.HasControllers(in.pool) {
-		f.Message = replicasAtRisk + ", which would be lost: keep the pool for its controllers, and remove its role broker to move the replicas away"
+		f.Message = replicasAtRisk + ", which would be lost: keep the pool for its controllers, and remove broker from its spec.roles to move the replicas away"
 	}
 	return []rule.Finding{f}
 }
@@ -118,7 +118,7 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 	// also remove the brokers without moving their replicas.
 	howToEmpty := "scale the pool to 0 (spec.replicas)"
 	if nodepool.HasControllers(in.pool) {
-		howToEmpty = "remove the role broker from the pool"
+		howToEmpty = "remove broker from the pool's spec.roles"
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"),

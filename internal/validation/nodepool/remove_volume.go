@@ -112,8 +112,8 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
 				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.Few), in.describeHowToEmptyVolume())
 		case in.related.Observed == nil && in.hasControllerMetadata(v): // Sluice is not known to run the cluster
-			f.Message = fmt.Sprintf("volume %d has the metadata log of controllers, which would be lost with any replicas on it: "+
-				"put it back, unless it is empty and each controller can fetch the log from a healthy quorum of others", v.id)
+			f.Message = fmt.Sprintf("volume %d has the controllers' metadata log, which would be lost, as would any replicas: "+
+				"put it back, unless it has no replicas and each controller can fetch the log from a healthy quorum of others", v.id)
 		case whyUnknown != "":
 			f.Message = fmt.Sprintf("data on volume %d would be lost, and it is not known whether it has any, because %s: put it back unless you have emptied it",
 				v.id, whyUnknown)
@@ -130,7 +130,7 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 
 func (in input) describeHowToEmptyVolume() string {
 	if in.related.Monitored != nil {
-		return "sluice rebalance --remove-disks (docs/guides/other-disks.md); Sluice notices that within a minute or two"
+		return "sluice rebalance --remove-disks (docs/guides/other-disks.md); Sluice sees the empty volume within a minute or two"
 	}
 	return "a KafkaRebalance of mode " + apiv1.ModeRemoveDisks
 }

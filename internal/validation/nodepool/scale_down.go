@@ -78,9 +78,9 @@ func checkScaleDown(in input) []rule.Finding {
 // describeBrokerRemoval returns the text of the warning about brokers that leave the cluster or lose their role, including what
 // happens to their replicas. action follows the words "broker 3 would", as in "leave the cluster".
 func (in input) describeBrokerRemoval(ids []int32, action string) string {
-	text, onceEmpty := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), action), "they do so once they are known to hold no replicas"
+	text, onceEmpty := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), action), "that waits until they are known to hold no replicas"
 	if len(ids) == 1 {
-		onceEmpty = "it does so once it is known to hold no replicas"
+		onceEmpty = "that waits until it is known to hold no replicas"
 	}
 	replicasText, replicas, known := in.describeReplicasOn(ids)
 	drainText := describeDrainInStrimziCluster(in.related.Kafka, len(ids))
@@ -92,13 +92,13 @@ func (in input) describeBrokerRemoval(ids []int32, action string) string {
 	case !known:
 		return text + replicasText
 	case replicas == 0 && skipsScaleDownCheck(in.related.Kafka):
-		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
+		return text + "any replicas added before the removal are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka turns off the check for replicas"
 	case replicas == 0:
 		// The message does not call the brokers empty, because the replica counts may be minutes old, and topics may have been
 		// created since then.
 		return text + onceEmpty
 	case skipsScaleDownCheck(in.related.Kafka):
-		return text + replicasText + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
+		return text + replicasText + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka turns off the check for replicas"
 	}
 	return text + replicasText + ", which have to move first" + in.describeDrainCost()
 }

@@ -78,6 +78,6 @@ func checkItemPathCollisions(itemsPath *field.Path, volume string, items []corev
 var pathFaultMessages = map[templating.PathFault]string{
 	templating.PathEmpty:          "an item needs a path: set the file's name in the volume",
 	templating.PathAbsolute:       "a path in a volume must be relative: remove the leading /",
-	templating.PathStartsWithDots: "a path in a volume must not start with ..: name a file inside the volume",
-	templating.PathHasParent:      "a path in a volume must not have a segment ..: name a file inside the volume",
+	templating.PathStartsWithDots: `a path in a volume must not start with "..": name a file inside the volume`,
+	templating.PathHasParent:      `a path in a volume must not have the segment "..": name a file inside the volume`,
 }

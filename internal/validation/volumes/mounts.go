@@ -89,7 +89,7 @@ func checkMountPath(p podTemplate) []rule.Finding {
 		why := "volumes must be mounted at " + mountRoot + " or below, where they cannot hide files of the image: use a path such as " +
 			mountRoot + "/" + cmp.Or(m.Name, "volume")
 		if m.MountPath != "" && clean != m.MountPath {
-			why = fmt.Sprintf("it is %s, and %s", words.Quote(clean), why)
+			why = fmt.Sprintf("the path resolves to %s, but %s", words.Quote(clean), why)
 		}
 		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.pathOfField("mountPath"),
 			Element: m.findingElement(), Value: m.MountPath, Message: why})

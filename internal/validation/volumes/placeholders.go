@@ -109,7 +109,7 @@ func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 			Message: why + ", and braces are not allowed here: " + placeholderAdvice}
 		if t.kind == kindItemPath {
 			f.Severity = rule.Warn
-			f.Message = why + ": " + placeholderAdvice + " if one was meant"
+			f.Message = why + ": " + placeholderAdvice + " if you meant a placeholder"
 		}
 		found = append(found, f)
 	}

@@ -49,7 +49,7 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 		return Plan{
 			Dangling: stillDangling,
 			Warnings: plan.Warnings,
-			Reason:   "a mount names neither a volume of the pod nor a templated one",
+			Reason:   "the volume of a mount is neither in the pod nor among the templated volumes",
 		}, nil
 	}
 	hash, err := Hash(resultingVolumes)

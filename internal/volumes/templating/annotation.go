@@ -87,7 +87,7 @@ func withoutGoTypes(err error) error {
 	case typeErr.Type.Kind() == reflect.Slice:
 		return errors.New("it is a single value")
 	}
-	return errors.New("an item has no fields")
+	return errors.New("a list item is not an object")
 }
 
 // decodeNode converts a YAML node to the maps, slices and scalars that encoding/json uses. The YAML library's own conversion is

@@ -178,7 +178,7 @@ func FuzzList(f *testing.F) {
 func TestErrorUsesPlainWordsWhenTheAnnotationIsInvalid(t *testing.T) {
 	for annotation, want := range map[string]string{
 		"{name: a}":     "it is a single value",
-		"[a]":           "an item has no fields",
+		"[a]":           "a list item is not an object",
 		"[{name: [a]}]": "the field name has a value of the wrong type",
 		"[{name: a, secret: {secretName: true}}]": "the field secretName has a value of the wrong type",
 		"[{name: .inf}]":       ".inf and .nan are not allowed",

@@ -88,7 +88,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 		},
 		"another pod is going": {
 			cluster: cluster(driftedPod(0), upToDatePod(1, beingDeleted)),
-			want:    Wait, wantReason: "pod c-brokers-1 is not ready (Going)",
+			want:    Wait, wantReason: "pod c-brokers-1 is not ready (Terminating)",
 		},
 		"another pod has drifted too and is not ready": {
 			cluster: cluster(driftedPod(0), driftedPod(1, crashes)), want: Wait, wantReason: "pod c-brokers-1 is not ready",

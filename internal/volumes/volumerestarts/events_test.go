@@ -38,7 +38,7 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 		},
 		"a record that cannot be read": {
 			cluster(upToDatePod(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationVolumeRestarts, "{") }),
-			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "is not a record of restarts", "remove it"}},
+			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "is not a record of restarts", "remove the annotation"}},
 		},
 		"the creator's own volume, where it differs": {
 			cluster(driftedPod(0), upToDatePod(1)).edit(func(c *Cluster) {

@@ -38,7 +38,7 @@ const (
 	// podMissing means that the pod does not exist.
 	podMissing podPhase = "Missing"
 	// podTerminating means that the pod is being deleted, or has ended and will be replaced.
-	podTerminating podPhase = "Going"
+	podTerminating podPhase = "Terminating"
 	// podNeverStarted means that none of the pod's containers has run.
 	podNeverStarted podPhase = "NeverStarted"
 	podReady        podPhase = "Ready"

@@ -21,13 +21,13 @@ const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 // restart did not help.
 func stoppedRestartsWarnings(o Owner, records *restartRecords) []Note {
 	if err := records.parseErrors[o]; err != nil {
-		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
+		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove the annotation", err))}
 	}
 	if len(records.failedPods[o]) == 0 {
 		return nil
 	}
 	return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
-		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the list or remove the annotation %s from this %s. %s",
+		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the templated volumes or remove the annotation %s from this %s. %s",
 		formatPodNames(records.failedPods[o]), apiv1.AnnotationVolumeRestarts, o.Kind,
 		describeDifferences(records.failedPods[o][0].drift)))}
 }

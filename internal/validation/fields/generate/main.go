@@ -146,7 +146,7 @@ func (w *tableWriter) describe(field string, s schema) (string, error) {
 		parts = append(parts, name+":"+value)
 	}
 	if slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(p, " ") }) {
-		return "", errors.New("the table cannot express a space")
+		return "", errors.New("a name or constraint contains a space, which the table uses as its separator")
 	}
 	return strings.Join(parts, " "), nil
 }
