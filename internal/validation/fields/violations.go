@@ -49,7 +49,8 @@ func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]vi
 // violation is a finding about something that the API server would refuse with Strimzi's CRDs.
 type violation struct {
 	rule.Finding
-	// pathWithoutIndexes is the field's path without list indexes, so that reordering a list does not make an existing violation look new.
+	// pathWithoutIndexes is the field's path without list indexes, so that reordering a list does not make an existing
+	// violation look new.
 	pathWithoutIndexes string
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The prefix "join-" in a rule's name means that the rule checks a Kafka together with its node pools.
+// replicationFactor has the prefix "join-" in its name, like every rule that checks a Kafka together with its node pools.
 var replicationFactor = rule.Rule[input]{
 	Name:  "join-replication-factor", // the rule's summary and properties are in package kafka
 	Check: checkReplicationFactor,

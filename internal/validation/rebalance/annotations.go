@@ -36,7 +36,7 @@ func checkActionUnknown(in input) []rule.Finding {
 	}}
 }
 
-// The released name of this rule calls a percentage, such as "85%", a share.
+// annotationNotAPercentage has a released name in which "share" means a percentage, such as "85%".
 var annotationNotAPercentage = rule.Rule[input]{
 	Name:    "rebalance-share-illegal",
 	Summary: "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",

@@ -5,8 +5,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Several kinds share this rule. Only one definition of a shared rule has the Summary for the documentation, and that
-// definition is in package nodepool.
+// clusterLabelUnknown is shared by several kinds. Only one definition of a shared rule has the Summary for the documentation,
+// and that definition is in package nodepool.
 var clusterLabelUnknown = rule.Rule[input]{
 	Name:  rule.ClusterLabelUnknown,
 	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.rebalance, in.related) },

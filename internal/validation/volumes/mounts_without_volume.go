@@ -98,8 +98,8 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	return found
 }
 
-// The rules named join-... check a Kafka together with its node pools. These resources can be applied in any order, so the
-// findings are only warnings until the operator has reconciled the Kafka.
+// kafkaMountWithoutVolume, like every rule named join-..., checks a Kafka together with its node pools. These resources can be
+// applied in any order, so the findings are only warnings until the operator has reconciled the Kafka.
 var kafkaMountWithoutVolume = rule.Rule[kafkaWithPools]{
 	Name:         "join-mount-of-no-volume",
 	Summary:      "A container mounts a volume that neither the node pool nor its Kafka defines.",
