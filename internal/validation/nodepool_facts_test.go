@@ -147,7 +147,7 @@ func TestShrinkingAStrimziNodePoolIsRefusedIfItsReplicasCannotBeMoved(t *testing
 	wantText(t, validation.ValidateDeletion(old, related), "hold 80 replicas")
 }
 
-func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *testing.T) {
+func TestZeroReplicaCountsDoNotMakeRemovalsSafeWhenStrimziRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 2, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1))
 	empty := &facts.Cluster{}
@@ -173,7 +173,7 @@ func TestRemovingAStrimziVolumeOrPoolIsStillReportedIfItsBrokersLookEmpty(t *tes
 	}
 }
 
-func TestRemovingAStrimziControllersMetadataVolumeWarnsEvenIfItHoldsNoReplicas(t *testing.T) {
+func TestRemovingTheKRaftMetadataVolumeWarnsWhenStrimziRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	both := roles(apiv1.RoleBroker, apiv1.RoleController)
 	emptied := observe(1, 0)
@@ -198,7 +198,7 @@ func TestMessagesSuggestScalingANodePoolToZeroOnlyIfItHasNoControllers(t *testin
 				for _, f := range slices.Concat(r.Refusals, r.Warnings) {
 					text += f.Message
 				}
-				if strings.Contains(text, " to 0") == slices.Contains(list, apiv1.RoleController) || strings.Contains(text, "role broker") != (len(list) == 2) {
+				if strings.Contains(text, " to 0") == slices.Contains(list, apiv1.RoleController) || strings.Contains(text, "remove broker from") != (len(list) == 2) {
 					t.Errorf("for the roles %q: %s", list, text)
 				}
 			}

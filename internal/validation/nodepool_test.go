@@ -199,7 +199,7 @@ const (
 	scaleDown = "warn pool-scale-down spec.replicas"
 )
 
-func TestScaleDownWarnsAboutLeavingBrokersAndIsRefusedIfItCannotFinish(t *testing.T) {
+func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 	t.Parallel()
 	five := pool("a", 5, nodeIDs(0, 1, 2, 3, 4))
 	for name, tc := range map[string]struct {
@@ -226,11 +226,11 @@ func TestScaleDownWarnsAboutLeavingBrokersAndIsRefusedIfItCannotFinish(t *testin
 		},
 		"that there was nothing is of the past": {
 			old: five, pool: pool("a", 4), seen: &facts.Cluster{Brokers: []facts.Broker{{ID: 4, Replicas: new(int64)}}}, want: []string{scaleDown},
-			text: []string{"broker 4 would leave the cluster; it does so once it is known to hold no replicas"},
+			text: []string{"broker 4 would leave the cluster; that waits until it is known to hold no replicas"},
 		},
 		"that there was nothing does not help where nobody checks": {
 			old: five, pool: pool("a", 4), kafka: kafka(skipCheck), seen: &facts.Cluster{Brokers: []facts.Broker{{ID: 4, Replicas: new(int64)}}}, want: []string{scaleDown},
-			text: []string{"broker 4 would leave the cluster; replicas that are there by then are lost"},
+			text: []string{"broker 4 would leave the cluster; any replicas added before the removal are lost"},
 		},
 		"what was observed before Kafka stopped answering is outdated": {
 			old: five, pool: pool("a", 3), seen: unanswered(observe(3, 0, 1, 2, 3, 4)), want: []string{scaleDown},
@@ -438,7 +438,7 @@ func TestMovingTheMetadataLogToAnotherVolumeIsRefused(t *testing.T) {
 	}
 }
 
-func TestControllerCountIsReportedIfItChangesOrIsAnEvenNumber(t *testing.T) {
+func TestControllerCountIsRefusedOrWarnedAboutIfChangedOrEven(t *testing.T) {
 	t.Parallel()
 	three := pool("c", 3, roles("controller"))
 	silent := func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = nil }

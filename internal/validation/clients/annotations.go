@@ -38,7 +38,7 @@ var annotationFormats = []struct {
 }{
 	{connectKind, annotationUseConnectors, regexp.MustCompile(`(?i)^(true|false)$`), "true or false"},
 	{connectorKind, "strimzi.io/restart", regexp.MustCompile(`(?i)^(\s*(true|false|)\s*|` + restartArguments + `)$`),
-		"true, or includeTasks, onlyFailed or both"},
+		`"true", "includeTasks", "onlyFailed" or "includeTasks,onlyFailed"`},
 	{connectorKind, "strimzi.io/restart-task", regexp.MustCompile(`^[-+]?\d+$`), "the number of a task"},
 	{mirrorMakerKind, "strimzi.io/restart-connector", regexp.MustCompile(`(?i)^[^:]+->[^:]+(:` + restartArguments + `)?$`),
 		"a connector such as a->b.MirrorSourceConnector, optionally with :includeTasks,onlyFailed"},
@@ -58,6 +58,8 @@ func checkAnnotationFormats(in input) []rule.Finding {
 	return found
 }
 
+// warnAboutAnnotation returns a warning about an annotation. Path is shown to the user. Element is the key that matches the
+// warning with the same warning for the old object, so that an update does not repeat it.
 func (in input) warnAboutAnnotation(annotation, message string) []rule.Finding {
 	return []rule.Finding{{Path: rule.AnnotationPath(annotation), Element: annotation, Value: cmp.Or(in.meta.Annotations[annotation], `""`), Message: message}}
 }

@@ -87,7 +87,7 @@ var violationCases = map[string]struct{ object, want, sluice string }{
 	"no value":                    {variable(``), "spec.template.kafkaContainer.env[0]: add the field value or valueFrom", warns},
 	"a field of the pod":          {variable(`valueFrom: {fieldRef: {fieldPath: status.podIP}}`), "spec.template.kafkaContainer.env[0].valueFrom: add the field secretKeyRef or configMapKeyRef", accepts},
 	"a rack":                      {kafka(`rack: {topologyKey: zone}`, ``), "", accepts},
-	"a rack without a key":        {kafka(`rack: {}`, ``), "spec.kafka.rack.topologyKey: add this field: the label of nodes that has their rack", warns},
+	"a rack without a key":        {kafka(`rack: {}`, ``), "spec.kafka.rack.topologyKey: add this field: the node label whose value is the rack", warns},
 	"an empty variable of a rack": {kafka(`rack: {type: environment-variable, envVarName: ""}`, ``), "spec.kafka.rack.envVarName: must be the variable that has the rack", warns},
 	"an exporter without rules": {
 		kafka(`metricsConfig: {type: jmxPrometheusExporter}`, ``), "spec.kafka.metricsConfig.valueFrom: add this field: the exporter reads its rules from a ConfigMap", warns,
@@ -195,7 +195,7 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	}
 	for _, kind := range Kinds() {
 		for _, version := range []string{v1, v1beta2} {
-			walk(loadTable().shapes[kindVersion{kind, version}], "", func(v any) *unstructured.Unstructured {
+			walk(loadCRDTable().shapes[kindVersion{kind, version}], "", func(v any) *unstructured.Unstructured {
 				o := &unstructured.Unstructured{Object: v.(map[string]any)}
 				o.SetAPIVersion("kafka.strimzi.io/" + version)
 				o.SetKind(kind)
@@ -225,7 +225,7 @@ func TestEveryCELRuleAndRegexInStrimzisCRDsHasAnErrorMessage(t *testing.T) {
 		}
 	}
 	eachShape(func(s *shape, place string, _ func(any) *unstructured.Unstructured) {
-		if s.pattern != nil && strings.Contains(position{shape: s, plainPath: place}.describePatternMismatch(), s.pattern.String()) {
+		if s.pattern != nil && strings.Contains(position{shape: s, pathWithoutIndexes: place}.describePatternMismatch(), s.pattern.String()) {
 			t.Errorf("add the pattern of %s to forms", place)
 		}
 	})
@@ -245,7 +245,7 @@ func TestUpdateReportsOnlyTheCRDSchemaViolationsThatItIntroduces(t *testing.T) {
 		"a field is removed":      {pool(``), `{kind: KafkaNodePool, spec: {replicas: 1, roles: [broker]}}`, 1},
 		"converted to v1":         {inV1beta2(`{kind: KafkaTopic}`), `{kind: KafkaTopic}`, 1},
 		"being deleted":           {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}}`, 0},
-		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFaults)), maxFaults},
+		"very many":               {"", listeners(strings.Repeat(bad+",", 2*maxFindings)), maxFindings},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -88,7 +88,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 		},
 		"another pod is going": {
 			cluster: cluster(driftedPod(0), upToDatePod(1, beingDeleted)),
-			want:    Wait, wantReason: "pod c-brokers-1 is not ready (Going)",
+			want:    Wait, wantReason: "pod c-brokers-1 is not ready (Terminating)",
 		},
 		"another pod has drifted too and is not ready": {
 			cluster: cluster(driftedPod(0), driftedPod(1, crashes)), want: Wait, wantReason: "pod c-brokers-1 is not ready",
@@ -280,7 +280,7 @@ func TestConnectAndMirrorMaker2PodsWithOutdatedVolumesAreRestarted(t *testing.T)
 	}
 }
 
-func TestPodStaysInTheVolumeRestartsAnnotationUntilItNoLongerNeedsARestart(t *testing.T) {
+func TestRestartIsRememberedUntilThePodNeedsNoFurtherRestart(t *testing.T) {
 	none := []OwnerRecord{{Owner: kafkaC, Record: Record{}}}
 	tests := map[string]struct {
 		cluster *Cluster

@@ -21,13 +21,13 @@ const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 // restart did not help.
 func stoppedRestartsWarnings(o Owner, records *restartRecords) []Note {
 	if err := records.parseErrors[o]; err != nil {
-		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
+		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove the annotation", err))}
 	}
 	if len(records.failedPods[o]) == 0 {
 		return nil
 	}
 	return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
-		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the list or remove the annotation %s from this %s. %s",
+		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the templated volumes or remove the annotation %s from this %s. %s",
 		formatPodNames(records.failedPods[o]), apiv1.AnnotationVolumeRestarts, o.Kind,
 		describeDifferences(records.failedPods[o][0].drift)))}
 }
@@ -86,7 +86,7 @@ func (a Attempt) hasFailed(pod *podState) bool {
 // false.
 func (p *podState) gotOutdatedVolumeList() bool {
 	hashOnPod := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
-	return hashOnPod != "" && hashOnPod != p.webhookHash
+	return hashOnPod != "" && hashOnPod != p.expectedHashAnnotation
 }
 
 // canForgetAttempt reports whether a restart can be removed from the record of owner o. That is so in these cases:
@@ -104,7 +104,7 @@ func canForgetAttempt(attempt Attempt, pod *podState, o Owner) bool {
 	case pod.volumeStatus == volumesCurrent || pod.owner() != o:
 		return true
 	}
-	return pod.Live.UID != attempt.UID && pod.desiredHash != attempt.Desired
+	return pod.Live.UID != attempt.UID && pod.addedVolumesHash != attempt.Desired
 }
 
 // areRestartsStopped reports whether no pod may be restarted for an owner.
@@ -130,7 +130,7 @@ func (r *restartRecords) podBeingReplaced(states []*podState) string {
 // recordRestart records the restart of a pod.
 func (r *restartRecords) recordRestart(pod *podState) {
 	_, again := r.updated[pod.owner()][pod.Name]
-	r.updated[pod.owner()][pod.Name] = Attempt{UID: pod.Live.UID, Desired: pod.desiredHash, Again: again}
+	r.updated[pod.owner()][pod.Name] = Attempt{UID: pod.Live.UID, Desired: pod.addedVolumesHash, Again: again}
 }
 
 func (r *restartRecords) changedRecords() []OwnerRecord {
