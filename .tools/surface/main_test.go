@@ -144,7 +144,7 @@ func write(t *testing.T, edits []edit) string {
 	return dir
 }
 
-func TestExceptionsFileExcusesABreakingChangeOnlyWithAReasonAndUnusedEntriesAreReported(t *testing.T) {
+func TestExceptionIsRejectedWhenItHasNoReasonOrIsUnused(t *testing.T) {
 	got := except([]string{"reason A: removed", "reason B: removed", "reason C: removed"}, "# Why.\nreason A\nreason D\n\nreason C\n")
 	want := []string{"reason B: removed", "reason C: exceptions.txt gives no reason", "reason D: not broken, so remove it from exceptions.txt"}
 	if !slices.Equal(got, want) {

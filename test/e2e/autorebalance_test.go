@@ -22,9 +22,9 @@ func TestAutoRebalanceMovesReplicasWhenAClusterIsScaled(t *testing.T) {
 	scalesByItself(t, kafka.DefaultVersion)
 }
 
-// TestAutoRebalanceWorksOnOtherKafkaVersions repeats TestAutoRebalanceMovesReplicasWhenAClusterIsScaled on all other Kafka
+// TestAutoRebalanceWorksOnNonDefaultKafkaVersions repeats TestAutoRebalanceMovesReplicasWhenAClusterIsScaled on all other Kafka
 // versions, one of which does not support cordons.
-func TestAutoRebalanceWorksOnOtherKafkaVersions(t *testing.T) {
+func TestAutoRebalanceWorksOnNonDefaultKafkaVersions(t *testing.T) {
 	if !allVersions() {
 		t.Skip("this takes long; SLUICE_KAFKA_VERSIONS=all runs it")
 	}

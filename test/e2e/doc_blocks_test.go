@@ -115,7 +115,7 @@ func (b block) check(output string, result error) error {
 	return nil
 }
 
-func TestDocCodeBlockPassesOnlyIfItsResultMatchesThePage(t *testing.T) {
+func TestDocCodeBlockCheckerFailsWhenTheOutputDiffersFromThePage(t *testing.T) {
 	const commands = "```sh\nkubectl apply\n```\n"
 	const withOutput = commands + "\n```text\nno\nsuch ... topic\n```\n"
 	failed := errors.New("exit status 1")

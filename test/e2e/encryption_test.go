@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// TestPlaintextClusterIsEncryptedUnderLoad starts with a cluster that was created without cert-manager, and then installs
+// TestPlaintextClusterIsMigratedToTLSUnderLoad starts with a cluster that was created without cert-manager, and then installs
 // cert-manager.
-func TestPlaintextClusterIsEncryptedUnderLoad(t *testing.T) {
+func TestPlaintextClusterIsMigratedToTLSUnderLoad(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	if stages := c.encryption(t.Context()); !slices.Equal(stages, []string{brokerconfig.Plain.String()}) {
 		t.Fatalf("without cert-manager the nodes are %v", stages)

@@ -9,8 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestInstallationSucceedsOnceTheImageIsCorrected runs the Job that checks the image, first with an image that no node has.
-func TestInstallationSucceedsOnceTheImageIsCorrected(t *testing.T) {
+// TestInstallationSucceedsAfterAWrongOperatorImageTagIsCorrected runs the Job that checks the image, first with an image that no
+// node has.
+func TestInstallationSucceedsAfterAWrongOperatorImageTagIsCorrected(t *testing.T) {
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	get := func(args ...string) string {
 		t.Helper()

@@ -19,9 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestGitOpsSyncByArgoCDDeletesExactlyTheResourcesExpectedForEachSampleCommit syncs the commits on which `sluice validate --old` is
+// TestGitOpsWithArgoCDDeletesExactlyWhatTheValidateTestCasesExpect syncs the commits on which `sluice validate --old` is
 // tested, all at once and without Sluice. Each commit has a folder and a namespace of its own.
-func TestGitOpsSyncByArgoCDDeletesExactlyTheResourcesExpectedForEachSampleCommit(t *testing.T) {
+func TestGitOpsWithArgoCDDeletesExactlyWhatTheValidateTestCasesExpect(t *testing.T) {
 	commits, err := cases.Repositories()
 	if err != nil {
 		t.Fatal(err)

@@ -19,10 +19,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestTwoOfThreeKafkaNodesRecoverLostDisksFromACopyOfTheSurvivorsDisk empties the disks of two nodes of both roles while the third,
+// TestClusterIsRestoredFromOneDiskWhenTheOtherTwoAreLost empties the disks of two nodes of both roles while the third,
 // which has the last copy, is down. Nothing is formatted; with that copy on their disks, as
 // docs/guides/recovery.md says, the nodes bring every record back.
-func TestTwoOfThreeKafkaNodesRecoverLostDisksFromACopyOfTheSurvivorsDisk(t *testing.T) {
+func TestClusterIsRestoredFromOneDiskWhenTheOtherTwoAreLost(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)}})
 	c.createTopic("orders", 6, 3)
 	c.produce("orders")

@@ -54,9 +54,9 @@ func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) 
 	load.stopAndVerify()
 }
 
-// TestScalingWorksOnOtherKafkaVersions scales down, and back, with the versions of Kafka that are not
+// TestScalingWorksOnNonDefaultKafkaVersions scales down, and back, with the versions of Kafka that are not
 // the default: kafkaVersions says which.
-func TestScalingWorksOnOtherKafkaVersions(t *testing.T) {
+func TestScalingWorksOnNonDefaultKafkaVersions(t *testing.T) {
 	for _, version := range kafkaVersions() {
 		if version == kafka.DefaultVersion {
 			continue

@@ -33,9 +33,9 @@ func TestProtectedClusterRunBySluiceSurvivesDestructiveCommands(t *testing.T) {
 	c.survivesOrdinaryTools(c.startLingeringLoad(time.Second, "orders"))
 }
 
-// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands repeats
+// TestProtectedClusterCannotBeDeletedWhenASimulatedStrimziRunsIt repeats
 // TestProtectedClusterRunBySluiceSurvivesDestructiveCommands for a cluster that the simulated Strimzi runs.
-func TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands(t *testing.T) {
+func TestProtectedClusterCannotBeDeletedWhenASimulatedStrimziRunsIt(t *testing.T) {
 	c, s := startImitation(t)
 	b := &beside{cluster: c, strimzi: s}
 	b.createCluster()

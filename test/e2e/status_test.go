@@ -66,9 +66,9 @@ func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestStatusCommandShowsHowToUnblockASluiceCluster gets a cluster that Sluice runs stuck, and frees it only with what `sluice
-// status` prints.
-func TestStatusCommandShowsHowToUnblockASluiceCluster(t *testing.T) {
+// TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts gets a cluster that Sluice runs stuck, and frees it only
+// with what `sluice status` prints.
+func TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: oneReplica, byHand: true})
 	create(t, c.client, kafkaTopicOf("orders", 4))
 	c.awaitQuietStatus()

@@ -20,9 +20,9 @@ func init() {
 	})
 }
 
-// TestRealStrimziClusterSurvivesDestructiveCommandsWhenProtected tries to destroy a cluster under load, and has Strimzi delete
+// TestRealStrimziClusterCannotBeDeletedWhenItHasDeletionProtection tries to destroy a cluster under load, and has Strimzi delete
 // PVCs in each way that it knows. All records are on broker 0, so that broker 1 can lose its disk.
-func TestRealStrimziClusterSurvivesDestructiveCommandsWhenProtected(t *testing.T) {
+func TestRealStrimziClusterCannotBeDeletedWhenItHasDeletionProtection(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

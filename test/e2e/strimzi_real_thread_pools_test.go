@@ -18,9 +18,9 @@ import (
 
 const replicaFetchers = "num.replica.fetchers"
 
-// TestRealStrimziResizesBrokerThreadPoolsWithoutRestartsOnlyInSmallSteps shows what the rule kafka-thread-pool warns about, and
+// TestRealStrimziRestartsNoBrokerWhenThreadPoolsAreResizedInSmallSteps shows what the rule kafka-thread-pool warns about, and
 // follows its advice and the guide's.
-func TestRealStrimziResizesBrokerThreadPoolsWithoutRestartsOnlyInSmallSteps(t *testing.T) {
+func TestRealStrimziRestartsNoBrokerWhenThreadPoolsAreResizedInSmallSteps(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

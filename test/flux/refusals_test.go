@@ -44,7 +44,7 @@ func TestFluxRecreatesNoResourceAfterAnyAdmissionRefusal(t *testing.T) {
 	}
 }
 
-func TestUserTextInARefusalDoesNotMakeFluxRecreateTheResource(t *testing.T) {
+func TestFluxDoesNotRecreateAResourceWhenARefusalQuotesTheWordImmutable(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"retention is immutable", "an immutable field", "is immutable field", "this is immutable, and is immutable"} {
 		if !fluxerrors.IsImmutableError(apierrors.NewBadRequest(text)) {

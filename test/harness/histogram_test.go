@@ -40,7 +40,7 @@ d_count{name="b",op="x"} 1000
 `
 )
 
-func TestHistogramSinceCountsOnlyTheNewSamples(t *testing.T) {
+func TestSubtractingAnEarlierHistogramLeavesOnlyTheNewSamples(t *testing.T) {
 	t.Parallel()
 	h := histogram(t, later).Since(histogram(t, earlier))
 	overflow := histogram(t, later).Since(Histogram{})
@@ -61,7 +61,7 @@ func TestHistogramSinceCountsOnlyTheNewSamples(t *testing.T) {
 	}
 }
 
-func TestEmptyHistogramReturnsNaN(t *testing.T) {
+func TestMeanAndQuantilesAreNaNWhenAHistogramIsEmpty(t *testing.T) {
 	t.Parallel()
 	h := Metrics{}.Histogram("d", "name=a")
 	for name, got := range map[string]float64{

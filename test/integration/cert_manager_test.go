@@ -347,7 +347,7 @@ func TestOperatorIsNotReadyUntilCertManagerIssuesItsCertificate(t *testing.T) {
 
 // Without cert-manager's CRDs Helm refuses the whole release, and names what is
 // missing.
-func TestHelmNamesWhatIsMissingWithoutCertManager(t *testing.T) {
+func TestHelmReportsTheMissingCRDsWhenCertManagerIsNotInstalled(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	helm, chart, err := harness.Helm(t.Context(), os.Stderr)

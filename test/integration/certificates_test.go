@@ -359,7 +359,7 @@ func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) 
 	l.end(t, r)
 }
 
-func TestOperatorReplicasRepairTheCABundleAndReplaceAStoppedLeader(t *testing.T) {
+func TestOperatorPodsRepairTheCABundleAndFailOverWhenOneStops(t *testing.T) {
 	t.Parallel()
 	r := startReplicas(t, map[string]any{})
 	served := r.settled(t, "")

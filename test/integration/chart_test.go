@@ -230,7 +230,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 	}
 }
 
-func TestChartLetsTheOperatorReadOnlyNamedSecrets(t *testing.T) {
+func TestChartGrantsAccessOnlyToTheSecretsListedInItsValues(t *testing.T) {
 	objects := render(t, chartValues["with credentials"])
 	role := decode[rbacv1.Role](t, objects, "Role", "sluice-topics-credentials")
 	if diff := cmp.Diff([]string{"/secrets[007,one]: get"}, rules(role.Rules)); diff != "" || role.Namespace != "default" {
@@ -437,7 +437,7 @@ func TestChartCertificateMatchesTheWebhookHostName(t *testing.T) {
 }
 
 // Webhooks that fail closed would refuse everything if nobody served them.
-func TestChartRegistersWebhooksOnlyWhereTheyAreServed(t *testing.T) {
+func TestChartOmitsWebhookConfigurationsWhenWebhooksAreDisabled(t *testing.T) {
 	for name, want := range map[string]bool{"as it comes": true, "with cert-manager": true, "without webhooks": false} {
 		t.Run(name, func(t *testing.T) {
 			objects := render(t, chartValues[name])

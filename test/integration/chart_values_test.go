@@ -100,7 +100,7 @@ func TestChartValuesAppearInTheRenderedManifests(t *testing.T) {
 }
 
 // A parent chart passes its condition down, and YAML would read these names as a number and a boolean.
-func TestChartAcceptsSubchartValuesAndNamesThatLookLikeNumbersOrBooleans(t *testing.T) {
+func TestChartQuotesAReleaseNameOrNamespaceThatYAMLWouldMisread(t *testing.T) {
 	t.Parallel()
 	helm, chart, err := harness.Helm(t.Context(), io.Discard)
 	if err != nil {

@@ -34,7 +34,7 @@ type onCall struct {
 // small disk.
 //
 // Real brokers cannot be made to show UnknownDiskUsage, UnknownQuorum or StaleMetadata at will, so only simulated ones do.
-// TestRemedyForMinISRAboveTheReplicationFactorWorksOnKafka3 has the kind that needs Kafka 3.
+// TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3 has the kind that needs Kafka 3.
 func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
@@ -78,7 +78,7 @@ func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
 	}
 }
 
-func TestRemedyForMinISRAboveTheReplicationFactorWorksOnKafka3(t *testing.T) {
+func TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3(t *testing.T) {
 	t.Parallel()
 	c := startMovedOn(t, kafkatest.Start(t, kafka.Options{Version: kafka.KRaft3, Brokers: 3})).onCall(t, "")
 	succeeds(t, c.create(t.Context(), "strict", []int32{0}))

@@ -59,7 +59,7 @@ func clusterPool(ns, name string, replicas int64, role string) *apiv1.KafkaNodeP
 
 // The operator has only the chart's permissions, and the defaults that the API server fills in cause no repeated writes. Broker 2
 // gets its PVC but no pod, because a user's ConfigMap has the name of the broker's ConfigMap.
-func TestKafkaClusterIsCreatedWithTheChartsRBACAndLaterReconcilesWriteNothing(t *testing.T) {
+func TestOperatorCreatesAKafkaClusterAndThenWritesNothingMore(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, nil)
 	const ns = "kafka"

@@ -140,7 +140,7 @@ func TestHelmInstallsBesideStrimzisCRDs(t *testing.T) {
 }
 
 // The cluster's objects stay in place while Sluice is uninstalled, and the new installation finds them again.
-func TestHelmUninstallsAndInstallsAgainWithAClusterInPlace(t *testing.T) {
+func TestKafkaClusterSurvivesUninstallingAndReinstallingSluice(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	values := map[string]any{"externalClusters": []any{map[string]any{

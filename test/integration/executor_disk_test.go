@@ -43,9 +43,9 @@ func isolated(t *testing.T) bool {
 	return inside
 }
 
-// TestRebalanceHandlesATargetDiskThatFillsUp drains a broker onto another broker, whose disk another process fills in the
-// meantime. A broker exits if its only disk is full.
-func TestRebalanceHandlesATargetDiskThatFillsUp(t *testing.T) {
+// TestRebalanceWaitsForFreeSpaceWhenATargetDiskIsNearlyFull drains a broker onto another broker, whose disk another process fills
+// in the meantime. A broker exits if its only disk is full.
+func TestRebalanceWaitsForFreeSpaceWhenATargetDiskIsNearlyFull(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	if !isolated(t) {

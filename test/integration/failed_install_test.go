@@ -118,7 +118,7 @@ func TestFailedInstallationLeavesNoWebhooks(t *testing.T) {
 	h.run(slices.Concat([]string{"install", "--no-hooks"}, release)...)
 }
 
-func TestHelmHookChecksTheOperatorImageOnlyWhenWebhooksAreFirstRegistered(t *testing.T) {
+func TestHelmVerifiesThatTheImageCanBePulledBeforeFirstRegisteringWebhooks(t *testing.T) {
 	t.Parallel()
 	h := newHelmUser(t)
 	// Argo CD renders the chart without a connection. Helm and Flux have one.

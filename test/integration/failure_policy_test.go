@@ -32,7 +32,7 @@ func failurePolicies(t *testing.T, values string) map[string]admissionv1.Failure
 	return policies
 }
 
-func TestChartAppliesTheFailurePolicyOnlyToCreationsAndUpdates(t *testing.T) {
+func TestWebhookFailurePolicyValueDoesNotAffectTheDeletionAndPodWebhooks(t *testing.T) {
 	t.Parallel()
 	defaults := failurePolicies(t, "")
 	for _, name := range []string{"kafkas", "kafkanodepools", "scale.kafkanodepools", "kafkatopics", "kafkarebalances", "kafkaconnects", "kafkamirrormaker2s"} {

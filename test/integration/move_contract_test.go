@@ -13,9 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMovesReplicasAndFailsLikeTheSimulator checks that real Kafka behaves as the simulator does in everything that the
-// rebalance executor relies on. It runs on the default version, and on every known version with SLUICE_KAFKA_VERSIONS=all.
-func TestRealKafkaMovesReplicasAndFailsLikeTheSimulator(t *testing.T) {
+// TestRealKafkaBehavesLikeTheSimulatorDuringReassignments checks that real Kafka behaves as the simulator does in everything that
+// the rebalance executor relies on. It runs on the default version, and on every known version with SLUICE_KAFKA_VERSIONS=all.
+func TestRealKafkaBehavesLikeTheSimulatorDuringReassignments(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {

@@ -82,7 +82,7 @@ func TestTwoNamespacedInstallationsWorkSideBySide(t *testing.T) {
 	}
 }
 
-func TestBuiltInRolesGetPermissionsForKafkaResources(t *testing.T) {
+func TestChartAddsKafkaPermissionsToTheViewEditAndAdminClusterRoles(t *testing.T) {
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{ControllerManager: true})}
 	e.must(e.cp.Install(t.Context(), render(t, map[string]any{"rbac": map[string]any{"aggregateTo": []string{"view", "edit", "admin"}}})))

@@ -35,8 +35,9 @@ func needJava(t *testing.T) {
 	t.Skipf("the table of Kafka's options is not checked: %v", err)
 }
 
-// TestGeneratedConfigTableMatchesKafkasClasses generates the table of configs again, and compares it with the committed table.
-func TestGeneratedConfigTableMatchesKafkasClasses(t *testing.T) {
+// TestGeneratedConfigDefinitionsMatchThoseInTheKafkaJars generates the table of configs again, and compares it with the committed
+// table.
+func TestGeneratedConfigDefinitionsMatchThoseInTheKafkaJars(t *testing.T) {
 	t.Parallel()
 	needJava(t)
 	if !slices.Equal(generate.Versions, configdef.Versions()) {

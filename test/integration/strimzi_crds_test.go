@@ -30,7 +30,7 @@ func strimziCRDs(t *testing.T, version string) []*unstructured.Unstructured {
 }
 
 // Strimzi's CRD refuses the whole status for one value that it does not know.
-func TestStrimzisCRDsAcceptTheStatusOfAutoRebalance(t *testing.T) {
+func TestAutoRebalanceStatusFieldIsValidUnderTheStrimziCRDs(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	if err := cp.Install(t.Context(), strimziCRDs(t, strimzi12)); err != nil {

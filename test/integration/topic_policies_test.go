@@ -22,7 +22,7 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
-func TestExportedTopicsApplyUnchangedAndTopicPoliciesAreEnforced(t *testing.T) {
+func TestApplyingExportedTopicsChangesNothingInKafkaAndPoliciesAreEnforced(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{}, []topicTest{
 		{name: "exported", run: exportedTopicsAreAppliedWithoutAWrite},

@@ -44,10 +44,10 @@ const (
 	thirtyDays      = "2592000000"
 )
 
-// TestTopicsKeepTheirRecordsThroughTakeoversRestoresAndBadEdits uses kubectl as people do, on topics with records that a wrong
-// change would delete. Results are read from Kafka: two brokers with ACLs, a policy and tiered storage, which create topics for
-// producers and check the retention twice a second.
-func TestTopicsKeepTheirRecordsThroughTakeoversRestoresAndBadEdits(t *testing.T) {
+// TestTopicsLoseNoRecordsWhenKafkaTopicsAreAddedRestoredOrBadlyEdited uses kubectl as people do, on topics with records that a
+// wrong change would delete. Results are read from Kafka: two brokers with ACLs, a policy and tiered storage, which create topics
+// for producers and check the retention twice a second.
+func TestTopicsLoseNoRecordsWhenKafkaTopicsAreAddedRestoredOrBadlyEdited(t *testing.T) {
 	t.Parallel()
 	stage := newStage(t)
 	// Each of these would delete the records of the topic, if only its configs were applied.

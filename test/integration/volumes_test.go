@@ -41,7 +41,7 @@ func (d *drift) restart(t *testing.T) {
 	}
 }
 
-func TestPodsWithOutdatedTemplatedVolumesAreRestartedOneAtATimeWhereAllowed(t *testing.T) {
+func TestPodsRestartOneAtATimeWhenTheirTemplatedVolumesAreOutdated(t *testing.T) {
 	t.Parallel()
 	in, err := controlPlane(t, harness.ControlPlaneOptions{}).InstallChart(t.Context(), os.Stderr, nil)
 	if err != nil {

@@ -69,7 +69,7 @@ func contains(lines []string, want string, whole bool) bool {
 	return false
 }
 
-func TestCachedJarsNeedNoMaven(t *testing.T) {
+func TestFetchingKafkaDoesNotRunMavenWhenTheJarsAreCached(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("SLUICE_CACHE", cache)
 	t.Setenv("PATH", "")

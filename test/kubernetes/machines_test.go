@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// TestMachinesCanFailWithoutLosingAcknowledgedRecords takes machines away from three brokers and three controllers, while a Java
-// producer writes from outside. Each scene begins and ends with a healthy cluster, and is followed by reading back all that was
-// acknowledged.
-func TestMachinesCanFailWithoutLosingAcknowledgedRecords(t *testing.T) {
+// TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords takes machines away from three brokers and three
+// controllers, while a Java producer writes from outside. Each scene begins and ends with a healthy cluster, and is followed by
+// reading back all that was acknowledged.
+func TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords(t *testing.T) {
 	addMachines(t)
 	useCluster(t)
 	startCertManager(t)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAReservedPortAcceptsAServerButNoOutgoingConnection(t *testing.T) {
+func TestReservedPortCanBeListenedOnButNotUsedAsASourcePort(t *testing.T) {
 	p, err := Reserve()
 	if err != nil {
 		t.Fatal(err)

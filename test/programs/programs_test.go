@@ -46,7 +46,7 @@ func obtained(t *testing.T, from []source, names ...string) map[string]string {
 	return paths
 }
 
-func TestOnlyProgramsWithoutAPrebuiltBinaryAreCompiled(t *testing.T) {
+func TestControlPlaneBinaryIsCompiledOnlyIfItCannotBeDownloaded(t *testing.T) {
 	prebuilt := &shelf{dir: t.TempDir(), programs: []string{Etcd, KubeAPIServer}}
 	compiled := &shelf{dir: t.TempDir(), programs: []string{Etcd, KubeAPIServer, KubeControllerManager}}
 	paths := obtained(t, []source{prebuilt, compiled}, Etcd, KubeAPIServer, KubeControllerManager)
@@ -57,7 +57,7 @@ func TestOnlyProgramsWithoutAPrebuiltBinaryAreCompiled(t *testing.T) {
 	}
 }
 
-func TestAnUnavailableDownloadSourceIsTriedOnlyOnce(t *testing.T) {
+func TestEtcdIsCompiledOnceAndReusedWhenItsDownloadIsUnavailable(t *testing.T) {
 	offline := &shelf{dir: t.TempDir(), programs: []string{Etcd}, fails: unavailableError("no network")}
 	compiled := &shelf{dir: t.TempDir(), programs: []string{Etcd}}
 	for range 2 {
@@ -90,7 +90,7 @@ func TestErrorNamesTheUnavailableProgramAndTheReason(t *testing.T) {
 	}
 }
 
-func TestCachedDownloadIsIgnoredWhenPrebuiltProgramsAreDisabled(t *testing.T) {
+func TestDownloadedAPIServerIsIgnoredWhenPrebuiltBinariesAreDisabled(t *testing.T) {
 	t.Setenv("SLUICE_CACHE", t.TempDir())
 	path, err := condaKubernetes.path(t.Context(), KubeAPIServer)
 	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o755)); err != nil {

@@ -31,9 +31,9 @@ type onCall struct {
 	path string
 }
 
-// TestAdviceOfTheTopCommandFixesOrDiagnosesEachTrafficProblemOnRealBrokers stages the verdicts, follows their advice, and sees what
+// TestSluiceTopGivesAdviceThatWorksOnRealBrokers stages the verdicts, follows their advice, and sees what
 // changes.
-func TestAdviceOfTheTopCommandFixesOrDiagnosesEachTrafficProblemOnRealBrokers(t *testing.T) {
+func TestSluiceTopGivesAdviceThatWorksOnRealBrokers(t *testing.T) {
 	c := onCall{incident: connectIncidents(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}, Config: map[string]string{
 		"replica.selector.class":           "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 		"group.initial.rebalance.delay.ms": "0", "auto.leader.rebalance.enable": "false", "offsets.topic.num.partitions": "3",

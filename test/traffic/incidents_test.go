@@ -115,7 +115,7 @@ func (i incident) throttle(topic string, leader int32) {
 	i.check(errors.Join(err, i.client.SetThrottleRates(i.Context(), leader, observed.ThrottleRates{Leader: new(int64(2_000_000))})))
 }
 
-func TestTopMatchesBrokerMetricsDuringIncidentsSuchAsConsumerReplays(t *testing.T) {
+func TestTopMatchesBrokerMetricsWhenSluiceTopIsRunDuringIncidents(t *testing.T) {
 	i := startIncidents(t)
 	for _, scene := range []struct {
 		name  string

@@ -59,7 +59,7 @@ func (t terminal) shows(pattern string) {
 
 var colors = regexp.MustCompile(`\x1b\[(\d+;)*3[0-8][;m]`)
 
-func TestLiveViewOfTopShowsTrafficAndRespondsToKeys(t *testing.T) {
+func TestLiveViewOfSluiceTopShowsTrafficAndRespondsToTheKeyboard(t *testing.T) {
 	i := startIncidents(t)
 	i.topic("archive", 300, 1)
 	i.replay("backfill", "archive", 2000)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestMixedLoadSendsEachKindOfAdmissionRequestInItsConfiguredShare(t *testing.T) {
+func TestMixedLoadSendsAdmissionRequestsInTheConfiguredProportions(t *testing.T) {
 	t.Parallel()
 	sent := map[string]int{}
 	p := phase{name: mixed}

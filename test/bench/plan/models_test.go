@@ -72,7 +72,7 @@ func TestDrainingBrokersTakesAtMost20PercentLongerThanTheTheoreticalMinimum(t *t
 	}
 }
 
-func TestInvalidClusterModelFilesAreRefusedWithThePathAndReason(t *testing.T) {
+func TestBenchmarkReportsThePathAndReasonWhenAnInputFileIsInvalid(t *testing.T) {
 	const broker = `"brokers":[{"id":1,"capacity":100}]`
 	for content, want := range map[string]string{
 		`{"name":`: "unexpected EOF",

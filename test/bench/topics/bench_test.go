@@ -134,7 +134,7 @@ func TestItemsFromAChannelAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
 	}
 }
 
-func TestReadyAndDeletedKafkaTopicsAreCountedFromAListAfterAWatchEnds(t *testing.T) {
+func TestBenchmarkCountsReadyAndDeletedKafkaTopicsInAListResponse(t *testing.T) {
 	of := func(name string, generation, observed int64) apiv1.KafkaTopic {
 		kt := apiv1.KafkaTopic{}
 		kt.Name, kt.Generation, kt.Status.ObservedGeneration = name, generation, observed

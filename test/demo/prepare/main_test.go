@@ -16,7 +16,7 @@ func TestGoBuildOutputIsReducedToCompilerErrorsAndAPackageCount(t *testing.T) {
 }
 
 // With a Kubernetes library, the downloads and the progress would begin only after most of the compilation.
-func TestPrepareImportsNoKubernetesLibrary(t *testing.T) {
+func TestThisProgramDoesNotDependOnKubernetesLibraries(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
 	if err != nil || strings.Contains(string(out), "k8s.io/") {
 		t.Errorf("the dependencies are (%v):\n%s", err, out)

@@ -172,7 +172,7 @@ func TestNewReplicasShareTheBandwidthOfTheLeaderTheyCopyFrom(t *testing.T) {
 	want(t, c, []int32{0, 3}, []int32{0, 3}, nil, nil)
 }
 
-func TestCancelingAReassignmentPutsTheReplicaThatWasLeavingLastInTheReplicaList(t *testing.T) {
+func TestCancelingAReassignmentMovesTheOutgoingReplicaToTheEnd(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 10*mb)})
 	c.Create("t", [][]int32{{0, 1, 2}}, 100*mb)
 	if err := reassign(t, c, "t", 0, 3, 1, 2); err != nil {

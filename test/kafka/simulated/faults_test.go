@@ -42,7 +42,7 @@ func replicasOn(t *testing.T, c *simulated.Cluster, id int32) []observed.Replica
 	return dirs[0].Held
 }
 
-func TestSimulatorReportsFailedWritesWhenCancelingAReassignmentDropsBelowMinISR(t *testing.T) {
+func TestSimulatedWritesFailWhenACanceledReassignmentLeavesTooFewInSyncReplicas(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 0), Topics: simulated.TopicConfig{MinInSync: 2}})
 	c.Create("t", [][]int32{{0, 3}}, mb)
 	c.Kill(3)
@@ -103,7 +103,7 @@ func TestWithoutELRTheLastReplicaStaysInSync(t *testing.T) {
 	want(t, c, []int32{0}, []int32{0}, nil, nil)
 }
 
-func TestStuckBrokerAnswersItsShareOfRequestsWithStaleMetadata(t *testing.T) {
+func TestSomeMetadataResponsesAreStaleWhenOneBrokerStopsUpdating(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, 0)})
 	c.Create("t", [][]int32{{0, 2}}, mb)
 	c.Stick(2, true)
@@ -127,7 +127,7 @@ func TestStuckBrokerAnswersItsShareOfRequestsWithStaleMetadata(t *testing.T) {
 	}
 }
 
-func TestRemovedReplicaStaysInTheLogDirUntilItsBrokersMetadataCatchesUp(t *testing.T) {
+func TestBrokerKeepsARemovedReplicaWhileItsMetadataIsStale(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0)})
 	c.Create("t", [][]int32{{0, 1}}, mb)
 	c.Delay(1, 3*time.Second)
@@ -140,7 +140,7 @@ func TestRemovedReplicaStaysInTheLogDirUntilItsBrokersMetadataCatchesUp(t *testi
 	}
 }
 
-func TestSimulatorCanDelayOrFailUpdatesOfThrottledReplicasConfigs(t *testing.T) {
+func TestSimulatorCanDelayOrRejectChangesToWhichReplicasAreThrottled(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0), Behind: 3 * time.Second})
 	c.Create("t", [][]int32{{0}})
 	c.SetLists("t", "0:0, 0:1", "")
@@ -193,7 +193,7 @@ func TestLogsGrowUntilTheNextRetentionCheck(t *testing.T) {
 	}
 }
 
-func TestANewReplicaThatCopiesSlowerThanTheWritesNeverCatchesUp(t *testing.T) {
+func TestNewReplicaNeverCatchesUpIfProducersOutpaceReplication(t *testing.T) {
 	c, _ := movable(simulated.Options{Topics: simulated.TopicConfig{RetentionBytes: 10 * mb}})
 	c.Create("t", [][]int32{{0}}, 10*mb)
 	c.Write("t", 0, 2*mb)
