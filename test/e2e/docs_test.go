@@ -114,7 +114,9 @@ var (
 			kubectl delete -n kafka -f exported`},
 		{path: "docs/guides/keeping-balanced.md", until: keepBalancedHeading},
 		{path: "docs/guides/scaling.md"},
+		// The ID 103 is free again only once Sluice has unregistered the broker that the previous page removed.
 		{path: "docs/guides/rebalancing.md", before: `
+			timeout 300 sh -c 'until kubectl get events -n kafka --field-selector reason=BrokerUnregistered | grep -qw 103; do sleep 1; done'
 			kubectl annotate kafka my-cluster -n kafka sluice.dev/auto-rebalance=none
 			kubectl wait kafka my-cluster -n kafka --for=condition=Ready --timeout=10m
 			kubectl scale kafkanodepool brokers -n kafka --replicas=4
