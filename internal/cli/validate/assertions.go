@@ -20,9 +20,9 @@ func (h *header) isTestStep() bool {
 	return strings.HasPrefix(h.APIVersion, "kuttl.dev/") && h.Kind != "TestSuite" || strings.HasPrefix(h.APIVersion, "chainsaw.kyverno.io/")
 }
 
-// markAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete objects,
-// so validation must not report their missing fields. contents[i] is the parsed content of files[i].
-func markAssertions(files []File, contents []fileContent) {
+// markTestAssertions marks the manifests that kuttl and Chainsaw tests use as assertions or patches. These are not complete
+// objects, so validation must not report their missing fields. contents[i] is the parsed content of files[i].
+func markTestAssertions(files []File, contents []fileContent) {
 	testFolders := map[string]bool{}
 	for i, c := range contents {
 		if name := cleanSlashPath(files[i].Name); c.isTestStep || assertFilePattern.MatchString(name) {
@@ -33,7 +33,7 @@ func markAssertions(files []File, contents []fileContent) {
 		name := cleanSlashPath(files[i].Name)
 		if testFolders[path.Dir(name)] && (assertFilePattern.MatchString(name) || stepFilePattern.MatchString(path.Base(name))) {
 			for _, m := range c.manifests {
-				m.gaps.isAssertion = true
+				m.incomplete.isTestAssertion = true
 			}
 		}
 	}

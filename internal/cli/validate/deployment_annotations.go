@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	ruleRecreated         = "manifest-recreated"
+	ruleResourceRecreated = "manifest-recreated"
 	ruleOneTimeAnnotation = "annotation-not-for-git"
 )
 
@@ -46,9 +46,9 @@ var oneTimeAnnotations = []string{
 	"strimzi.io/restart-connector", "strimzi.io/restart-connector-task", "strimzi.io/connector-offsets",
 }
 
-// checkDeploymentAnnotations warns about annotations that do harm each time that Helm, Argo CD or Flux applies the manifest:
+// checkGitOpsAnnotations warns about annotations that do harm each time that Helm, Argo CD or Flux applies the manifest:
 // one-time requests, which would be repeated, and settings that delete and recreate the resource.
-func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Related) (found []rule.Finding) {
+func checkGitOpsAnnotations(m *manifest, o metav1.Object, related rule.Related) (found []rule.Finding) {
 	for _, name := range oneTimeAnnotations {
 		value, set := o.GetAnnotations()[name]
 		if set && (name != apiv1.AnnotationRebalance || slices.Contains([]string{"approve", "refresh", "stop"}, value)) {
@@ -63,12 +63,12 @@ func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Relat
 		}
 	}
 	t, isTopic := o.(*apiv1.KafkaTopic)
-	if !m.holdsRecords() || isTopic && !t.Protected() && !isDeletedWithResource(t, related.TopicOperator()) {
+	if !m.isKafkaPoolOrTopic() || isTopic && !t.Protected() && !isDeletedWithResource(t, related.TopicOperator()) {
 		return found
 	}
 	if annotation, description := findRecreationAnnotation(o); annotation != "" {
 		found = append(found, rule.Finding{
-			Rule: ruleRecreated, Path: rule.AnnotationPath(annotation), Value: cmp.Or(o.GetAnnotations()[annotation], o.GetLabels()[annotation]),
+			Rule: ruleResourceRecreated, Path: rule.AnnotationPath(annotation), Value: cmp.Or(o.GetAnnotations()[annotation], o.GetLabels()[annotation]),
 			Message: description + ", which can delete all its records: remove this setting",
 		})
 	}

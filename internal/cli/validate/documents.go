@@ -48,7 +48,7 @@ type fileContent struct {
 	// isTestStep reports that the file belongs to a test of kuttl or Chainsaw.
 	isTestStep bool
 	// objectCount counts the objects in the file, to enforce maxDocuments. The goroutines that parse the file's batches share it.
-	// A list that is still one document counts as one object at first, and its items are added when it is parsed.
+	// Each document counts as one object until it is parsed. If it turns out to be a list, its items are counted instead.
 	objectCount *atomic.Int64
 }
 
@@ -90,7 +90,7 @@ func readFile(ctx context.Context, file File, namespace string, stubTopics bool)
 	text := textfile.Plain(data)
 	c.renderInput.digest = maphash.Bytes(digestSeed, text)
 	if file.Template {
-		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziSize)])
+		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziTextSize)])
 		return c, nil
 	}
 	docs := c.splitIntoDocuments(file, text, isWholeFile)
@@ -120,8 +120,8 @@ func readFile(ctx context.Context, file File, namespace string, stubTopics bool)
 	for _, part := range parts {
 		c.add(part)
 	}
-	if c.skipped[skippedNoObject]+c.skipped[skippedNotYAML] > 0 {
-		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziSize)])
+	if c.skipped[skippedNotKubernetesObject]+c.skipped[skippedNotYAML] > 0 {
+		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziTextSize)])
 	}
 	return c, nil
 }
@@ -130,14 +130,14 @@ func readFile(ctx context.Context, file File, namespace string, stubTopics bool)
 // a file that exceeds the size limit. The result is nil if the file exceeds a limit, or if it is large and has no Strimzi
 // resources.
 func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile bool) []*document {
-	endsWithCR := replaceCR(text)
+	hadCRLineEndings := replaceCR(text) // changes text in place
 	if !isWholeFile {
 		c.messages = append(c.messages,
 			tooLargeMessage(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFileSize>>20)))
 		return nil
 	}
 	// Search for "strimzi" too, because looksLikeStrimzi alone would judge all documents by the kind of the first document.
-	if len(text) > maxNonStrimziSize && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
+	if len(text) > maxNonStrimziTextSize && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
 		c.skipped[skippedLargeText]++
 		return nil
 	}
@@ -149,7 +149,7 @@ func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile boo
 			return nil
 		}
 	}
-	if endsWithCR && len(topLevelDocs) > 1 && looksLikeStrimzi(text) {
+	if hadCRLineEndings && len(topLevelDocs) > 1 && looksLikeStrimzi(text) {
 		c.messages = append(c.messages, fileMessage(file, 1, Note, "",
 			"lines end with CR, after which kubectl does not find ---, so it may apply only the first object: save the file with LF or CRLF"))
 	}
@@ -158,7 +158,7 @@ func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile boo
 
 // addDocument parses one document, and adds its objects, or the messages about its mistakes, to c.
 func (c *fileContent) addDocument(file File, doc *document, namespace string) {
-	if len(doc.text) > maxNonStrimziSize && !looksLikeStrimzi(doc.text) {
+	if len(doc.text) > maxNonStrimziTextSize && !looksLikeStrimzi(doc.text) {
 		c.skipped[skippedLargeText]++
 		return
 	}
@@ -167,8 +167,9 @@ func (c *fileContent) addDocument(file File, doc *document, namespace string) {
 		return
 	}
 	raw, hasDuplicateKey, err := doc.toJSON()
-	if (err != nil || mayHaveActionsInComments(doc.text)) && (looksLikeStrimzi(doc.text) || isKustomization(file)) {
-		if strippedDoc := doc.withoutTemplate(); strippedDoc != nil {
+	// A template, such as a Helm template, is usually not valid YAML. Strip the template syntax, and parse the rest.
+	if (err != nil || mayHaveTemplateSyntaxInComments(doc.text)) && (looksLikeStrimzi(doc.text) || isKustomization(file)) {
+		if strippedDoc := doc.stripTemplateSyntax(); strippedDoc != nil {
 			doc = strippedDoc
 			raw, _, err = doc.toJSON()
 		}
@@ -186,7 +187,7 @@ func (c *fileContent) addUnparsableDocument(file File, doc *document, err error)
 	switch {
 	case isKustomization(file) || !doc.isTemplate && !looksLikeStrimzi(doc.text):
 		c.skipped[skippedNotYAML]++
-	case doc.isPartial:
+	case doc.lostTemplateFields:
 		c.uncheckedTemplates = append(c.uncheckedTemplates, file.Name)
 	default:
 		line, why := doc.syntaxError(err)
@@ -211,7 +212,7 @@ func (c *fileContent) addParsedDocument(file File, doc *document, raw []byte, ha
 	c.addObjects(file, doc, raw, "", namespace)
 	if hasDuplicateKey {
 		for _, m := range c.manifests[before:] {
-			m.writingMistakes = append(m.writingMistakes, warnAboutDuplicateKeys(m)...)
+			m.loadFindings = append(m.loadFindings, warnAboutDuplicateKeys(m)...)
 		}
 	}
 }
@@ -254,7 +255,7 @@ func (c *fileContent) addObjects(file File, doc *document, raw []byte, prefix, n
 		if m.firstLine = doc.firstLine(); prefix != "" {
 			m.firstLine = doc.lineOf(prefix, "")
 		}
-		if m.writingMistakes = kindMistakes; len(kindMistakes) == 0 {
+		if m.loadFindings = kindMistakes; len(kindMistakes) == 0 {
 			m.decodeObject(raw, object)
 		}
 		c.manifests = append(c.manifests, m)
@@ -284,7 +285,7 @@ func (c *fileContent) addListItems(file File, doc *document, h header, raw []byt
 	}
 	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // an OpenShift Template adds its labels to all its objects
 		for _, m := range c.manifests[before:] {
-			m.recordSuppliedFields([]fieldAddition{{paths: []string{clusterLabelPath}}})
+			m.recordSuppliedFields([]targetedFields{{paths: []string{clusterLabelPath}}})
 		}
 	}
 	return true
@@ -363,13 +364,14 @@ type manifest struct {
 
 	// object is nil if the manifest has values of the wrong type. The object is then known to exist, but its content is unknown.
 	object metav1.Object
-	// stub is used to restore a KafkaTopic whose object was reduced to a few fields to save memory.
-	stub stub
-	// gaps describes what the manifest lacks compared with the applied object, for example because it has placeholders or is a
-	// patch.
-	gaps gaps
-	// writingMistakes are the findings about how the manifest is written, such as values of the wrong type and duplicate keys.
-	writingMistakes []rule.Finding
+	// restoreInfo is used to restore a KafkaTopic whose object was reduced to a stub with a few fields to save memory.
+	restoreInfo restoreInfo
+	// incomplete describes what the manifest lacks compared with the applied object, for example because it has placeholders or
+	// is a patch.
+	incomplete incompleteness
+	// loadFindings are the problems found while the manifest was loaded, before the admission rules run. Examples are values
+	// of the wrong type, invalid metadata, duplicate keys, and a second definition of the object in the same file.
+	loadFindings []rule.Finding
 
 	// schemaCheck holds the data for reporting unknown fields and other violations of the CRD's schema. It is empty if the
 	// manifest conforms to the schema.
@@ -394,29 +396,29 @@ func newManifest(h header, namespace string) *manifest {
 	return m
 }
 
-// decodeObject decodes raw into m.object, and fills in m.gaps and m.writingMistakes. content is the parsed form of raw.
+// decodeObject decodes raw into m.object, and fills in m.incomplete and m.loadFindings. content is the parsed form of raw.
 func (m *manifest) decodeObject(raw []byte, content map[string]any) {
 	object := validation.NewObject(m.kind)
-	s := gapScanner{text: m.doc.text}
+	s := placeholderScanner{text: m.doc.text}
 	if m.file != "" { // stored objects have no placeholders
 		s.scanFields(content)
 	}
-	m.writingMistakes = slices.DeleteFunc(findWrongTypes(content, object),
+	m.loadFindings = slices.DeleteFunc(findWrongTypes(content, object),
 		func(f rule.Finding) bool { return s.removeIfPlaceholder(f.Path.String()) })
-	if m.gaps = s.gaps; s.changed {
+	if m.incomplete = s.incompleteness; s.changed {
 		raw, _ = json.Marshal(content) // cannot fail, because the value was decoded from JSON
 	}
 	m.keepForSchemaCheck(raw, content)
-	if len(m.writingMistakes) > 0 {
+	if len(m.loadFindings) > 0 {
 		return
 	}
 	if err := decode.Object(raw, object); err != nil {
-		m.writingMistakes = []rule.Finding{decodeErrorFinding(err)}
+		m.loadFindings = []rule.Finding{decodeErrorFinding(err)}
 		return
 	}
 	object.SetNamespace(m.namespace)
-	m.writingMistakes, m.object = checkMetadata(object), object
-	if m.kind == apiv1.KindKafkaTopic && m.file != "" && (s.changed || !m.doc.isSimple) {
-		m.stub.raw = raw
+	m.loadFindings, m.object = checkMetadata(object), object
+	if m.kind == apiv1.KindKafkaTopic && m.file != "" && (s.changed || !m.doc.usedFastYAMLParser) {
+		m.restoreInfo.raw = raw
 	}
 }

@@ -16,7 +16,7 @@ func warnAboutDuplicateKeys(m *manifest) []rule.Finding {
 	if root == nil {
 		return nil
 	}
-	_, object := findField(root, m.pathInDocument, 0, maxDepth)
+	object := yamlNodeAt(root, m.pathInDocument)
 	if object == nil {
 		return nil
 	}

@@ -19,8 +19,8 @@ var canonicalStages = map[string]string{
 }
 
 var (
-	// environmentFolders are the folders in which each subfolder is an environment, whatever the subfolder is called.
-	environmentFolders = []string{"overlays", "environments", "envs", "clusters"}
+	// environmentParentFolders are the folders in which each subfolder is an environment, whatever the subfolder is called.
+	environmentParentFolders = []string{"overlays", "environments", "envs", "clusters"}
 	// sharedFolders are the exceptions: subfolders with these names are shared by all environments.
 	sharedFolders = []string{"base", "common", "shared"}
 )
@@ -46,8 +46,8 @@ func newPathTree(manifests []*manifest, pathOf func(*manifest) string) pathTree 
 	nodes := pathTree{"": {isFolder: true}}
 	firstDefinition := map[objectKey]*pathNode{}
 	for _, m := range manifests {
-		here := nodes.nodeAt(pathOf(m))
-		if m.gaps.isPatch || m.name == "" {
+		here := nodes.getOrAddNode(pathOf(m))
+		if m.incomplete.isPatch || m.name == "" {
 			continue // a patch is not a second definition of its object
 		}
 		if other, ok := firstDefinition[m.objectKey]; !ok {
@@ -60,14 +60,14 @@ func newPathTree(manifests []*manifest, pathOf func(*manifest) string) pathTree 
 	return nodes
 }
 
-// nodeAt returns the node of a file or folder, and adds it to the tree if necessary. The empty path is the root.
-func (nodes pathTree) nodeAt(path string) *pathNode {
+// getOrAddNode returns the node of a file or folder, and adds it to the tree if necessary. The empty path is the root.
+func (nodes pathTree) getOrAddNode(path string) *pathNode {
 	if p := nodes[path]; p != nil {
 		return p
 	}
 	folder, name := filepath.Split(path)
 	p := &pathNode{name: name,
-		parent: nodes.nodeAt(strings.TrimSuffix(folder[len(filepath.VolumeName(folder)):], string(filepath.Separator)))}
+		parent: nodes.getOrAddNode(strings.TrimSuffix(folder[len(filepath.VolumeName(folder)):], string(filepath.Separator)))}
 	p.parent.isFolder, p.depth = true, p.parent.depth+1
 	for _, word := range strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) }) {
 		if stage, ok := canonicalStages[word]; ok {
@@ -88,9 +88,9 @@ func (p *pathNode) recordRepeatedObject(k objectKey) {
 	}
 }
 
-// divergence returns the ancestors of a and b at which their paths diverge. For envs/dev/a.yaml and envs/prod/b.yaml, these are
-// envs/dev and envs/prod. If one path contains the other, both results are the same node.
-func divergence(a, b *pathNode) (*pathNode, *pathNode) {
+// divergingAncestors returns the ancestors of a and b at which their paths diverge. For envs/dev/a.yaml and envs/prod/b.yaml,
+// these are envs/dev and envs/prod. If one path contains the other, both results are the same node.
+func divergingAncestors(a, b *pathNode) (*pathNode, *pathNode) {
 	for a.depth > b.depth {
 		a = a.parent
 	}
@@ -107,39 +107,39 @@ func divergence(a, b *pathNode) (*pathNode, *pathNode) {
 // in the common folder scores higher than a file in a subfolder. Seen from a/x.yaml, the file itself scores 6, a/y.yaml 5,
 // a/b/y.yaml 4, and c/y.yaml 2.
 func (p *pathNode) nearness(other *pathNode) int {
-	ownBranch, otherBranch := divergence(p, other)
+	ownSubtree, otherSubtree := divergingAncestors(p, other)
 	switch {
-	case ownBranch == otherBranch:
-		return 2*ownBranch.depth + 2
-	case otherBranch == other:
-		return 2*ownBranch.depth + 1
+	case ownSubtree == otherSubtree:
+		return 2*ownSubtree.depth + 2
+	case otherSubtree == other:
+		return 2*ownSubtree.depth + 1
 	}
-	return 2 * ownBranch.depth
+	return 2 * ownSubtree.depth
 }
 
-// nearnessOfFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
-func (p *pathNode) nearnessOfFolder() int { return 2 * p.depth }
+// minNearnessWithinOwnFolder returns the lowest nearness that a file can have if it is in the same folder as p, or in a subfolder.
+func (p *pathNode) minNearnessWithinOwnFolder() int { return 2 * p.depth }
 
 // inOtherEnvironment reports whether two files belong to different environments. It looks at the point where their paths diverge,
 // and returns true in three cases:
 //
-//   - Both branches are environment folders, such as overlays/a and overlays/b.
-//   - The branches mention different stages, such as dev and prod.
-//   - Both branches define the same object.
+//   - Both paths continue with the folder of an environment, such as overlays/a and overlays/b.
+//   - The remaining parts of the paths mention different stages, such as dev and prod.
+//   - The two files or folders at that point define the same object.
 //
 // All other files, such as those in the folders of two teams, are assumed to be applied together.
 func (p *pathNode) inOtherEnvironment(other *pathNode) bool {
-	ownBranch, otherBranch := divergence(p, other)
-	if ownBranch == otherBranch {
+	ownSubtree, otherSubtree := divergingAncestors(p, other)
+	if ownSubtree == otherSubtree {
 		return false
 	}
-	return ownBranch.isEnvironment() && otherBranch.isEnvironment() ||
-		areDifferentStages(p.stagesUpTo(ownBranch), other.stagesUpTo(otherBranch)) ||
-		ownBranch.sharesObjectWith(otherBranch)
+	return ownSubtree.isEnvironment() && otherSubtree.isEnvironment() ||
+		areDifferentStages(p.stagesUpTo(ownSubtree), other.stagesUpTo(otherSubtree)) ||
+		ownSubtree.sharesObjectWith(otherSubtree)
 }
 
 func (p *pathNode) isEnvironment() bool {
-	return p.isFolder && slices.Contains(environmentFolders, p.parent.name) && !slices.Contains(sharedFolders, p.name)
+	return p.isFolder && slices.Contains(environmentParentFolders, p.parent.name) && !slices.Contains(sharedFolders, p.name)
 }
 
 // stagesUpTo returns the stages, such as dev or prod, that occur in the names of p and of its ancestors up to and including top.

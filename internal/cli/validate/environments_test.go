@@ -128,7 +128,7 @@ func TestManifestsOfDifferentEnvironmentsSuchAsDevAndProdAreValidatedSeparately(
 	}
 }
 
-func TestManifestIsComparedOnlyWithOldFilesOfItsEnvironment(t *testing.T) {
+func TestManifestIsNotComparedWithThePreviousVersionOfAnotherOverlay(t *testing.T) {
 	t.Parallel()
 	big := shopPool("nodes", 3)
 	shrunk := strings.Replace(big, "10Gi", "1Gi", 1)

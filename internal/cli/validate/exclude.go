@@ -40,13 +40,13 @@ func ParseExclude(patterns []string) (Exclude, error) {
 	return all, nil
 }
 
-// matches reports whether a file or folder is excluded. paths are different spellings of its path, such as relative to the listed
-// folder and as the user wrote it. As in .gitignore, the last pattern that matches any of them decides.
-func (x Exclude) matches(folder bool, paths ...string) bool {
+// matches reports whether a file or folder is excluded. paths are different spellings of its path, such as topics/a.yaml and
+// deploy/topics/a.yaml if the user passed -f deploy. As in .gitignore, the last pattern that matches any of them decides.
+func (x Exclude) matches(isFolder bool, paths ...string) bool {
 	excluded := false
 	for _, e := range x {
 		for _, p := range paths {
-			if (folder || !e.onlyFolders) && doublestar.MatchUnvalidated(e.glob, strings.TrimPrefix(p, "/")) {
+			if (isFolder || !e.onlyFolders) && doublestar.MatchUnvalidated(e.glob, strings.TrimPrefix(p, "/")) {
 				excluded = !e.negated
 			}
 		}

@@ -152,8 +152,9 @@ func isManifest(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(name))
 }
 
-// isTemplate reports whether a file has an extension of Helm, Jinja, Jsonnet, CUE or Terraform.
+// isTemplate reports whether a file has an extension of Helm, Jinja, Jsonnet, CUE or Terraform. Text templates add a suffix to a
+// manifest's name, as in topic.yaml.j2, whereas the other languages have file types of their own.
 func isTemplate(name string) bool {
 	ending := path.Ext(name)
-	return ending != "" && (slices.Contains(templateEndings, ending) || slices.Contains([]string{".jsonnet", ".libsonnet", ".cue", ".tf", ".tfvars"}, ending))
+	return ending != "" && (slices.Contains(textTemplateSuffixes, ending) || slices.Contains([]string{".jsonnet", ".libsonnet", ".cue", ".tf", ".tfvars"}, ending))
 }

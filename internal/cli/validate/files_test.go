@@ -67,7 +67,7 @@ func (f lockedFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return f.MapFS.ReadDir(name)
 }
 
-func TestFolderListingSkipsGitDataPipesBrokenLinksAndUnreadableFolders(t *testing.T) {
+func TestFolderListingSkipsEntriesThatAreNotReadableManifests(t *testing.T) {
 	t.Parallel()
 	link := func(target string) *fstest.MapFile {
 		return &fstest.MapFile{Mode: fs.ModeSymlink, Data: []byte(target)}

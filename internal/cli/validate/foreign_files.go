@@ -10,9 +10,9 @@ import (
 
 // The summary counts skipped documents by their kind. These are the categories for documents whose kind is unknown.
 const (
-	skippedNoObject  = "no Kubernetes object"
-	skippedNotYAML   = "not valid YAML"
-	skippedLargeText = "large and not for Strimzi"
+	skippedNotKubernetesObject = "no Kubernetes object"
+	skippedNotYAML             = "not valid YAML"
+	skippedLargeText           = "large and not for Strimzi"
 )
 
 var (
@@ -34,20 +34,21 @@ func looksLikeStrimzi(text []byte) bool {
 		return true
 	}
 	if anywhere {
-		kind := topLevelKind.FindSubmatch(text[:min(len(text), sampleSize)])
+		// Only the beginning of the text is searched, because the text may be very large.
+		kind := topLevelKind.FindSubmatch(text[:min(len(text), fileHeadSize)])
 		return kind == nil || strimziOrListKind.Match(kind[1])
 	}
 	// No apiVersion of Strimzi was found, so look for a kind that begins with "Kafka". Other operators have kinds of the same
 	// names, so that counts only if the text mentions Strimzi, or has no apiVersion at all.
 	mayBeStrimzi := bytes.Contains(text, []byte("strimzi")) || !bytes.Contains(text, []byte("apiVersion"))
-	return mayBeStrimzi && anyTextBefore(text, "Kafka",
+	return mayBeStrimzi && anyOccurrencePrecededBy(text, "Kafka",
 		func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
 }
 
 // findStrimziAPIVersion searches text for an apiVersion of Strimzi. It reports whether there is one at the beginning of a line,
 // and whether there is one anywhere.
 func findStrimziAPIVersion(text []byte) (atLineStart, anywhere bool) {
-	anyTextBefore(text, "strimzi", func(before []byte) bool {
+	anyOccurrencePrecededBy(text, "strimzi", func(before []byte) bool {
 		// Try cheap checks first, because a large file contains the word millions of times, and the regular expression is slow.
 		mayBeAtLineStart := len(before) > 0 && before[0] == 'a'
 		if (mayBeAtLineStart || !anywhere) && bytes.Contains(bytes.ToLower(before), []byte("apiversion")) &&
@@ -59,9 +60,9 @@ func findStrimziAPIVersion(text []byte) (atLineStart, anywhere bool) {
 	return atLineStart, anywhere
 }
 
-// anyTextBefore calls match for each occurrence of word, with the text that precedes the word on its line. It stops and returns
-// true as soon as match returns true.
-func anyTextBefore(text []byte, word string, match func(before []byte) bool) bool {
+// anyOccurrencePrecededBy calls match for each occurrence of word, with the text that precedes the word on its line. It stops and
+// returns true as soon as match returns true.
+func anyOccurrencePrecededBy(text []byte, word string, match func(before []byte) bool) bool {
 	const maxLookBehind = 120
 	for from := 0; ; from += len(word) {
 		i := bytes.Index(text[from:], []byte(word))

@@ -12,21 +12,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// gaps describes how a manifest falls short of the object that will be applied, for example because it has placeholders or is a
-// patch. Findings that may be caused by these gaps are not reported. All paths use only dots, as in spec.listeners.0.name.
-type gaps struct {
-	// isPatch and isAssertion mark a manifest that is only a fragment of an object: a kustomize patch, or an assertion in a kuttl
-	// or Chainsaw test. hasPlaceholderKeys is true if some field names are placeholders, or if there are too many placeholders to
-	// track.
-	isPatch, isAssertion, hasPlaceholderKeys bool
-	// decisiveValueUnknown is true if a field that gives meaning to other fields, such as a node pool's roles, has no known
-	// value.
-	decisiveValueUnknown bool
+// incompleteness describes how a manifest falls short of the object that will be applied, for example because it has placeholders
+// or is a patch. Findings that may be caused by the missing or unknown values are not reported. All paths use only dots, as in
+// spec.listeners.0.name.
+type incompleteness struct {
+	// isPatch and isTestAssertion mark a manifest that is only a fragment of an object: a kustomize patch, or the expected state
+	// in a test of the Kubernetes test tools kuttl and Chainsaw. hasUntrackedPlaceholders is true if some field names are
+	// placeholders, or if there are too many placeholders to track.
+	isPatch, isTestAssertion, hasUntrackedPlaceholders bool
+	// crossFieldChecksUnreliable is true if a field that gives meaning to other fields, such as a node pool's roles, has no known
+	// value. It is also true if the manifest's old version is too incomplete to compare with. In both cases, findings of rules
+	// that read the whole object are dropped.
+	crossFieldChecksUnreliable bool
 	// clusterUnknown is true if it is unknown which cluster the manifest belongs to.
 	clusterUnknown bool
 	placeholders   []placeholder
-	// suppliedPaths are the fields that a kustomization or an OpenShift Template sets later.
-	suppliedPaths []string
+	// fieldsSetByRendering are the fields that a kustomization or an OpenShift Template sets later.
+	fieldsSetByRendering []string
 }
 
 // placeholder is a value that a tool replaces before the manifest is applied.
@@ -76,44 +78,46 @@ func affectsOtherFields(path []string) bool {
 	return len(path) == 3 && path[1] == "annotations" && (strings.HasPrefix(key, "strimzi.io/") || strings.HasPrefix(key, "sluice.dev/"))
 }
 
-// isPartial reports whether the applied object will have fields that the manifest lacks.
-func (m *manifest) isPartial() bool {
-	return m.gaps.isPatch || m.gaps.isAssertion || m.gaps.hasPlaceholderKeys || m.doc.isPartial
+// mayLackFields reports whether the applied object will have fields that the manifest lacks.
+func (m *manifest) mayLackFields() bool {
+	return m.incomplete.isPatch || m.incomplete.isTestAssertion || m.incomplete.hasUntrackedPlaceholders || m.doc.lostTemplateFields
 }
 
-// certainFindings returns the findings that remain true no matter how the manifest's gaps are filled in. A rule that reads a
-// single value depends only on that value. A rule that compares several fields can also be misled by gaps in the other fields.
-func (m *manifest) certainFindings(found []rule.Finding) []rule.Finding {
+// dropUnreliableFindings keeps only the findings that remain true no matter how the manifest's placeholders and missing fields are
+// filled in. A rule that reads a single value depends only on that value. A rule that compares several fields can also be misled
+// by unknown values in the other fields.
+func (m *manifest) dropUnreliableFindings(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
 		reads := descriptionOfRule(f).Reads
 		findingPath, readsOneValue := dottedPath(f.Path.String()), reads == rule.ReadsValue
-		if !readsOneValue && (m.isPartial() || m.gaps.decisiveValueUnknown && reads != rule.ReadsSection) ||
+		if !readsOneValue && (m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable && reads != rule.ReadsSection) ||
 			m.mayBeFilledInLater(f, findingPath) {
 			return true
 		}
-		return slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool { return p.mayCause(f, findingPath, readsOneValue) })
+		return slices.ContainsFunc(m.incomplete.placeholders, func(p placeholder) bool { return p.mayCause(f, findingPath, readsOneValue) })
 	})
 }
 
 // mayBeFilledInLater reports whether a finding is about a missing field that a patch, a template or a kustomization may still
 // supply.
 func (m *manifest) mayBeFilledInLater(f rule.Finding, findingPath string) bool {
-	if m.gaps.isPatch && findingPath == "metadata.name" {
+	if m.incomplete.isPatch && findingPath == "metadata.name" {
 		return true // kustomize ignores the name of a patch that has a target
 	}
-	if !m.isPartial() && !slices.ContainsFunc(m.gaps.suppliedPaths, func(suppliedPath string) bool {
+	if !m.mayLackFields() && !slices.ContainsFunc(m.incomplete.fieldsSetByRendering, func(suppliedPath string) bool {
 		return isFieldWithin(findingPath, suppliedPath) || isFieldWithin(suppliedPath, findingPath)
 	}) {
 		return false
 	}
-	return f.Value == "" && !f.Forbidden || f.Value == "null" || f.Rule != ruleMetadata && !m.hasFieldInText(f.Path.String())
+	// A finding without a value is about a missing field, unless it is about a field that is present but must not be set.
+	return f.Value == "" && !f.Forbidden || f.Value == "null" || f.Rule != ruleInvalidMetadata && !m.hasFieldInText(f.Path.String())
 }
 
 // mayCause reports whether finding f may be caused by the placeholder. readsOneValue is true if the finding's rule reads only the
 // value at findingPath, so that placeholders in neighboring fields do not matter.
 func (p placeholder) mayCause(f rule.Finding, findingPath string, readsOneValue bool) bool {
 	quotesPlaceholder := func(s string) bool { return p.text != "" && strings.Contains(s, p.text) }
-	return isFieldWithin(findingPath, p.path) || f.Rule != ruleType && quotesPlaceholder(f.Value) ||
+	return isFieldWithin(findingPath, p.path) || f.Rule != ruleWrongType && quotesPlaceholder(f.Value) ||
 		!readsOneValue && (isFieldWithin(findingPath, p.affectedSection) || quotesPlaceholder(f.Message))
 }
 
@@ -123,28 +127,27 @@ func (m *manifest) hasFieldInText(path string) bool {
 	if root == nil {
 		return false
 	}
-	_, node := findField(root, joinFieldPath(m.pathInDocument, path), 0, maxDepth)
-	return node != nil
+	return yamlNodeAt(root, joinFieldPath(m.pathInDocument, path)) != nil
 }
 
-func (g *gaps) hasPlaceholderAt(path string) bool {
-	return slices.ContainsFunc(g.placeholders, func(p placeholder) bool { return p.path == path })
+func (in *incompleteness) hasPlaceholderAt(path string) bool {
+	return slices.ContainsFunc(in.placeholders, func(p placeholder) bool { return p.path == path })
 }
 
 // asRelatedObjects returns the manifests in the form in which the checks of other objects may see them, as when a node pool is
-// checked against its Kafka. A manifest with significant gaps is replaced by a copy whose object is nil, so that only its
-// existence is known. Test assertions are omitted, because they would look like second definitions of the objects that they
-// describe.
+// checked against its Kafka. A manifest whose important fields are missing or unknown is replaced by a copy whose object is nil,
+// so that only its existence is known. Test assertions are omitted, because they would look like second definitions of the
+// objects that they describe.
 func asRelatedObjects(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {
-		if m.gaps.isAssertion {
+		if m.incomplete.isTestAssertion {
 			continue
 		}
-		unnamed := m.gaps.hasPlaceholderAt("metadata.name")
-		if unnamed || m.isPartial() || m.gaps.decisiveValueUnknown || m.doc.isTemplate || m.gaps.clusterUnknown {
+		unnamed := m.incomplete.hasPlaceholderAt("metadata.name")
+		if unnamed || m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable || m.doc.isTemplate || m.incomplete.clusterUnknown {
 			withoutContent := *m
-			withoutContent.object, withoutContent.writingMistakes = nil, nil
+			withoutContent.object, withoutContent.loadFindings = nil, nil
 			if unnamed {
 				withoutContent.name = ""
 			}
@@ -156,34 +159,36 @@ func asRelatedObjects(manifests []*manifest) []*manifest {
 }
 
 // pairWithOldVersions gives each manifest its previous version, from the --old files or the live cluster. It pairs complete
-// objects only with complete objects, and patches and assertions only with other such fragments. If the old manifest has
-// significant gaps, the new manifest gets decisiveValueUnknown, so that no false changes are reported.
+// objects only with complete objects, and patches and assertions only with other such fragments. If the old manifest is too
+// incomplete to compare with, it sets crossFieldChecksUnreliable on the new manifest. That drops the findings of rules that read
+// the whole object, so that no false changes are reported.
 func pairWithOldVersions(manifests []*manifest, olds []fileContent, live liveContent, haveOld bool) {
 	var old []*manifest
 	for _, c := range olds {
 		old = append(old, c.manifests...)
 	}
 	for _, pairFragments := range []bool{false, true} {
-		isOtherSort := func(m *manifest) bool { return (m.gaps.isPatch || m.gaps.isAssertion) != pairFragments }
+		isOtherSort := func(m *manifest) bool { return (m.incomplete.isPatch || m.incomplete.isTestAssertion) != pairFragments }
 		assignOldObjects(slices.DeleteFunc(slices.Clone(manifests), isOtherSort),
 			[]fileContent{{manifests: slices.DeleteFunc(slices.Clone(old), isOtherSort)}}, live, haveOld)
 	}
-	hasSignificantGaps := map[metav1.Object]bool{}
+	isTooIncompleteToCompare := map[metav1.Object]bool{}
 	for _, m := range old {
 		if m.object != nil && m.mayShowFalseChanges() {
-			hasSignificantGaps[m.object] = true
+			isTooIncompleteToCompare[m.object] = true
 		}
 	}
 	for _, m := range manifests {
-		m.gaps.decisiveValueUnknown = m.gaps.decisiveValueUnknown || hasSignificantGaps[m.old]
+		m.incomplete.crossFieldChecksUnreliable = m.incomplete.crossFieldChecksUnreliable || isTooIncompleteToCompare[m.old]
 	}
 }
 
-// mayShowFalseChanges reports whether this old manifest has gaps that could make a comparison report changes that are not real.
+// mayShowFalseChanges reports whether this old manifest has placeholders or missing fields that could make a comparison report
+// changes that are not real.
 func (m *manifest) mayShowFalseChanges() bool {
 	inSpec := func(p placeholder) bool { return isFieldWithin(p.path, "spec") || p.path == clusterLabelPath }
-	return m.isPartial() || m.gaps.decisiveValueUnknown ||
-		m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.gaps.placeholders, inSpec)
+	return m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable ||
+		m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.incomplete.placeholders, inSpec)
 }
 
 // The reasons why a manifest is only partly checked. They are the keys of Report.Incomplete.
@@ -198,13 +203,13 @@ const (
 // incompleteReason returns the reason why a manifest is only partly checked, or an empty string if it is fully checked.
 func (m *manifest) incompleteReason() string {
 	switch {
-	case m.gaps.isAssertion:
+	case m.incomplete.isTestAssertion:
 		return reasonAssertion
-	case m.gaps.isPatch:
+	case m.incomplete.isPatch:
 		return reasonPatch
 	case m.doc.isTemplate:
 		return reasonTemplate
-	case m.gaps.hasPlaceholderKeys || len(m.gaps.placeholders) > 0:
+	case m.incomplete.hasUntrackedPlaceholders || len(m.incomplete.placeholders) > 0:
 		return reasonPlaceholder
 	}
 	return ""

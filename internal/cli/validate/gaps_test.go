@@ -47,7 +47,7 @@ func TestLiteralValuesAreNotMistakenForPlaceholders(t *testing.T) {
 	wantSaid(t, repository{"f.yaml": wholePool + volumes}.check(t), "[templated-volume-placeholder]")
 }
 
-func TestPlaceholdersCauseNoFalseFindingsInRelatedObjects(t *testing.T) {
+func TestTemplateVariableInOneManifestCausesNoErrorInAnother(t *testing.T) {
 	t.Parallel()
 	small := strings.NewReplacer("nodes", "small", "replicas: 3", "replicas: 1").Replace(wholePool)
 	for name, files := range map[string]repository{
@@ -108,7 +108,7 @@ spec:
 	}
 }
 
-func TestQuteHandlebarsAndMustacheBlocksAreSkippedAndTheRestIsChecked(t *testing.T) {
+func TestFieldsAreCheckedOnlyOutsideTheConditionalBlocksOfATemplate(t *testing.T) {
 	t.Parallel()
 	for name, section := range map[string]string{
 		"if and else":           "  {#if large}\n  partitions: 0\n  {#else if small}\n  partitions: -1\n  {#else}\n  partitions: none\n  {/if}\n",
@@ -191,7 +191,7 @@ func TestBaseManifestMayOmitFieldsThatAKustomizationSets(t *testing.T) {
 	}
 }
 
-func TestKuttlAndChainsawAssertionsAreNotCheckedAsCompleteObjects(t *testing.T) {
+func TestMissingFieldsAreAllowedInAssertionFilesOfTestTools(t *testing.T) {
 	t.Parallel()
 	const partial = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaNodePool\nmetadata:\n  name: nodes\n"
 	report := repository{
@@ -205,7 +205,7 @@ func TestKuttlAndChainsawAssertionsAreNotCheckedAsCompleteObjects(t *testing.T) 
 	}
 }
 
-func TestReplacingAPlaceholderWithAValueIsNotReportedAsAChange(t *testing.T) {
+func TestReplacingATemplateVariableWithALiteralIsNotReportedAsAChange(t *testing.T) {
 	t.Parallel()
 	old := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", `size: 1Gi, class: "${CLASS}"`, 1)}
 	now := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", "size: 1Gi, class: fast", 1)}
@@ -216,7 +216,7 @@ func TestReplacingAPlaceholderWithAValueIsNotReportedAsAChange(t *testing.T) {
 	wantProblems(t, report)
 }
 
-func TestCordonedLogDirsAndDuplicateVolumesAreFoundDespitePlaceholders(t *testing.T) {
+func TestMistakesInLiteralValuesAreFoundInUnrenderedManifests(t *testing.T) {
 	t.Parallel()
 	const mistakes = "      cordoned.log.dirs: '*'\n    template:\n      pod:\n        volumes:\n        - {name: aa, emptyDir: {}}\n        - {name: aa, emptyDir: {}}\n"
 	for name, text := range map[string]string{

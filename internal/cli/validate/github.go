@@ -23,7 +23,7 @@ func (r *Report) writeGitHub(w io.Writer) error {
 			m.File, m.Line = m.removedFrom, 0
 		}
 		if m.File != "" && m.File != Stdin {
-			properties = append(properties, "file="+gitHubPropertyEscaper.Replace(plainPath(m.File)))
+			properties = append(properties, "file="+gitHubPropertyEscaper.Replace(escapePathForCI(m.File)))
 			if m.Line > 0 {
 				properties = append(properties, fmt.Sprintf("line=%d", m.Line))
 			}

@@ -84,7 +84,7 @@ func countedChange(t *testing.T, live *validate.Kafka, old, now string) validate
 	return counted[0]
 }
 
-func TestEstimateOfDeletedRecordsIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
+func TestDataLossEstimateIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, 10*time.Minute, "a", "b", "empty")
 	writeOldRecords(t, cluster.ListenAddrs(), "a", "b")
@@ -124,7 +124,7 @@ func TestEstimateOfDeletedRecordsIsMarkedIncompleteIfACLsMayHideTopics(t *testin
 	}
 }
 
-func TestAffectedConsumerGroupsAreUnknownIfABrokerIsDownAndTheOffsetsTopicIsHidden(t *testing.T) {
+func TestDataLossWarningReportsUnknownGroupsIfTheyCannotAllBeListed(t *testing.T) {
 	t.Parallel()
 	_, live := fakeKafka(t, 10*time.Minute, "a")
 	live.Admin = partialView{Admin: live.Admin, unlisted: []string{"__consumer_offsets"}, fenced: true}
@@ -134,7 +134,7 @@ func TestAffectedConsumerGroupsAreUnknownIfABrokerIsDownAndTheOffsetsTopicIsHidd
 	}
 }
 
-func TestRecordLossWarningDoesNotAssumeAShareGroupWithUnreadableOffsetsIsCaughtUp(t *testing.T) {
+func TestDataLossWarningMentionsGroupsIfShareGroupOffsetsAreUnreadable(t *testing.T) {
 	t.Parallel()
 	type answer = kmsg.DescribeShareGroupOffsetsResponseGroup
 	for want, group := range map[string]answer{

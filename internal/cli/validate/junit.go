@@ -93,7 +93,7 @@ func (b *junitBuilder) caseOf(o junitCaseKey) *junitCase {
 	}
 	s := b.suites[o.file]
 	if s == nil {
-		s = &junitSuite{Name: cmp.Or(plainPath(o.file), b.fallbackSuiteName)}
+		s = &junitSuite{Name: cmp.Or(escapePathForCI(o.file), b.fallbackSuiteName)}
 		b.suites[o.file] = s
 		b.root.Suites = append(b.root.Suites, s)
 	}
@@ -104,7 +104,7 @@ func (b *junitBuilder) caseOf(o junitCaseKey) *junitCase {
 	case o.namespace == "":
 		name = fmt.Sprintf("%s %s", o.kind, o.name)
 	}
-	c := &junitCase{Name: plainText(name), Class: s.Name, File: plainPath(o.file), Line: o.line}
+	c := &junitCase{Name: plainText(name), Class: s.Name, File: escapePathForCI(o.file), Line: o.line}
 	b.cases[o] = c
 	s.Cases = append(s.Cases, c)
 	s.Tests++

@@ -45,7 +45,9 @@ func (h *header) hasRules() bool {
 // hasTemplatedType reports whether the document's apiVersion or kind contains a placeholder, such as {{ .Values.kind }}, so that
 // its type is unknown.
 func (h *header) hasTemplatedType() bool {
-	return placeholderIn(h.APIVersion, false) != "" || placeholderIn(h.Kind, false) != ""
+	// The operator replaces no {name} variables in these two fields, so that form also counts as a placeholder.
+	const operatorExpandsBraces = false
+	return placeholderIn(h.APIVersion, operatorExpandsBraces) != "" || placeholderIn(h.Kind, operatorExpandsBraces) != ""
 }
 
 // checkKindAndVersion returns a finding if a document seems to be meant for Strimzi, but Strimzi does not serve its kind or API
@@ -131,10 +133,11 @@ func normalizeName(name string) string {
 	}, name)
 }
 
-// skipCategory returns the category under which a skipped document is counted: its API version and kind, or skippedNoObject.
+// skipCategory returns the category under which a skipped document is counted: its API version and kind, or
+// skippedNotKubernetesObject.
 func (h *header) skipCategory() string {
 	if h.APIVersion == "" || h.Kind == "" {
-		return skippedNoObject
+		return skippedNotKubernetesObject
 	}
 	return h.APIVersion + " " + h.Kind
 }

@@ -64,9 +64,9 @@ func isKustomization(file File) bool {
 	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file.Name))
 }
 
-// fieldAddition lists the paths of the fields that a kustomization sets, through a patch or a label. It applies to the objects
+// targetedFields lists the paths of the fields that a kustomization sets, through a patch or a label. It applies to the objects
 // that match kind and name. An empty kind or a nil name matches all objects.
-type fieldAddition struct {
+type targetedFields struct {
 	kind  string
 	name  *regexp.Regexp
 	paths []string
@@ -78,14 +78,14 @@ type fileIndex struct {
 	manifests map[string][]*manifest
 	// kustomizations and additions are keyed by the folder of the kustomization.
 	kustomizations map[string]*kustomization
-	additions      map[string][]fieldAddition
+	additions      map[string][]targetedFields
 }
 
 func cleanSlashPath(name string) string { return path.Clean(filepath.ToSlash(name)) }
 
 // newFileIndex builds an index in which files[i] and contents[i] are at paths[i].
 func newFileIndex(paths []string, files []File, contents []fileContent) fileIndex {
-	t := fileIndex{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]fieldAddition{}}
+	t := fileIndex{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]targetedFields{}}
 	for i, c := range contents {
 		name := cleanSlashPath(paths[i])
 		t.files[name], t.manifests[name] = files[i], c.manifests
@@ -97,9 +97,9 @@ func newFileIndex(paths []string, files []File, contents []fileContent) fileInde
 	return t
 }
 
-// markKustomizeGaps marks the manifests that are patches, and records in the other manifests which fields kustomize will set, so
-// that validation does not report these fields as missing. It does not apply the patches.
-func markKustomizeGaps(files []File, contents []fileContent) {
+// markPatchesAndPatchedFields marks the manifests that are patches, and records in the other manifests which fields kustomize
+// will set, so that validation does not report these fields as missing. It does not apply the patches.
+func markPatchesAndPatchedFields(files []File, contents []fileContent) {
 	paths := make([]string, len(files))
 	for i, f := range files {
 		paths[i] = f.Name
@@ -121,22 +121,23 @@ func markKustomizeGaps(files []File, contents []fileContent) {
 
 // readAdditions returns the fields that the kustomization in a folder sets. It also marks the manifests in its patch files as
 // patches.
-func (t fileIndex) readAdditions(folder string, k *kustomization) []fieldAddition {
-	var additions []fieldAddition
+func (t fileIndex) readAdditions(folder string, k *kustomization) []targetedFields {
+	var additions []targetedFields
 	setsClusterLabel := k.CommonLabels[apiv1.LabelCluster] != ""
 	for _, l := range k.Labels {
 		setsClusterLabel = setsClusterLabel || l.Pairs[apiv1.LabelCluster] != ""
 	}
 	if setsClusterLabel {
-		additions = append(additions, fieldAddition{paths: []string{clusterLabelPath}})
+		additions = append(additions, targetedFields{paths: []string{clusterLabelPath}})
 	}
 	for _, p := range k.patches() {
 		text := []byte(p.Patch)
 		if name := path.Join(folder, p.Path); p.Path != "" && t.files[name].Open != nil {
 			for _, m := range t.manifests[name] {
-				m.gaps.isPatch = true
+				m.incomplete.isPatch = true
 			}
-			text, _, _ = t.files[name].load(maxNonStrimziSize) // readAll has already reported any error
+			// A patch is small, so the lower of the size limits for files is enough.
+			text, _, _ = t.files[name].load(maxNonStrimziTextSize) // readAll has already reported any error
 		}
 		for _, doc := range splitDocuments(textfile.Plain(text)) {
 			additions = append(additions, p.addedFields(doc))
@@ -146,13 +147,13 @@ func (t fileIndex) readAdditions(folder string, k *kustomization) []fieldAdditio
 }
 
 // addedFields returns the fields that a strategic merge patch or a JSON patch sets. A patch that cannot be parsed sets no fields.
-func (p *patchEntry) addedFields(doc *document) fieldAddition {
+func (p *patchEntry) addedFields(doc *document) targetedFields {
 	raw, _, _ := doc.toJSON()
 	var (
 		operations []struct{ Op, Path string }
 		object     map[string]any
 		h          header
-		a          fieldAddition
+		a          targetedFields
 	)
 	_, _ = json.Unmarshal(raw, &operations), json.Unmarshal(raw, &object)
 	for _, o := range operations {
@@ -206,19 +207,22 @@ func (t fileIndex) eachResource(name string, visited map[string]bool, do func(*m
 	}
 }
 
-// recordSuppliedFields records in m.gaps the fields that are set later by those additions that match the manifest.
-func (m *manifest) recordSuppliedFields(additions []fieldAddition) {
+// recordSuppliedFields records in m.incomplete which fields kustomize or an OpenShift Template will set when it renders the
+// manifest. Entries for other kinds or names are ignored.
+func (m *manifest) recordSuppliedFields(additions []targetedFields) {
 	for _, a := range additions {
 		if a.kind != "" && a.kind != m.kind || a.name != nil && !a.name.MatchString(m.name) {
 			continue
 		}
-		m.gaps.suppliedPaths = append(m.gaps.suppliedPaths, a.paths...)
+		m.incomplete.fieldsSetByRendering = append(m.incomplete.fieldsSetByRendering, a.paths...)
 	}
 	// If kustomize supplies a node pool's replicas, roles or cluster label, their values are unknown here. Mark the pool
 	// accordingly, so that checks of the whole cluster, such as counting its brokers, do not rely on it.
-	isSetLater := func(at string) bool { return slices.Contains(m.gaps.suppliedPaths, at) && !m.hasFieldInText(at) }
+	isSetLater := func(at string) bool {
+		return slices.Contains(m.incomplete.fieldsSetByRendering, at) && !m.hasFieldInText(at)
+	}
 	if m.kind == apiv1.KindKafkaNodePool {
-		m.gaps.decisiveValueUnknown = m.gaps.decisiveValueUnknown || isSetLater("spec.replicas") || isSetLater("spec.roles")
-		m.gaps.clusterUnknown = m.gaps.clusterUnknown || isSetLater(clusterLabelPath)
+		m.incomplete.crossFieldChecksUnreliable = m.incomplete.crossFieldChecksUnreliable || isSetLater("spec.replicas") || isSetLater("spec.roles")
+		m.incomplete.clusterUnknown = m.incomplete.clusterUnknown || isSetLater(clusterLabelPath)
 	}
 }

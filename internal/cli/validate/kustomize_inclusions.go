@@ -30,7 +30,7 @@ func (t fileIndex) inclusions() inclusions {
 	for _, folder := range slices.Sorted(maps.Keys(t.kustomizations)) {
 		all.resourcesIn[folder], all.includedPaths[folder] = map[objectKey]bool{}, map[string]bool{}
 		t.eachResource(folder, all.includedPaths[folder], func(m *manifest) {
-			if m.holdsRecords() {
+			if m.isKafkaPoolOrTopic() {
 				all.kustomizationsOf[m], all.resourcesIn[folder][m.kindAndName()] = append(all.kustomizationsOf[m], folder), true
 			}
 		})

@@ -18,15 +18,15 @@ const (
 	// maxValues limits the number of values in one document, because the parser needs hundreds of bytes for a value that takes
 	// two bytes of text.
 	maxValues = 2_000_000
-	// maxNonStrimziSize is the size up to which text without Strimzi resources is still parsed, so that the summary can count the
-	// skipped documents by kind. Larger text of that sort is skipped unparsed.
-	maxNonStrimziSize = 4 << 20
-	// sampleSize is the number of bytes that are read from a file larger than maxFileSize, to find out whether it is meant for
+	// maxNonStrimziTextSize is the size up to which text without Strimzi resources is still parsed, so that the summary can count
+	// the skipped documents by kind. Larger text of that sort is skipped unparsed.
+	maxNonStrimziTextSize = 4 << 20
+	// fileHeadSize is the number of bytes that are read from a file larger than maxFileSize, to find out whether it is meant for
 	// Strimzi.
-	sampleSize = 1 << 20
+	fileHeadSize = 1 << 20
 )
 
-const ruleSize = "manifest-too-large"
+const ruleTooLarge = "manifest-too-large"
 
 // load returns the content of a file. If the file is larger than limit, load returns only its beginning, and isWhole is false.
 func (f File) load(limit int64) (data []byte, isWhole bool, err error) {
@@ -37,7 +37,7 @@ func (f File) load(limit int64) (data []byte, isWhole bool, err error) {
 	defer func() { _ = r.Close() }()
 	switch size := sizeOf(r); {
 	case size > limit:
-		data, err = io.ReadAll(io.LimitReader(r, sampleSize))
+		data, err = io.ReadAll(io.LimitReader(r, fileHeadSize))
 	case size > 0:
 		buffer := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
 		_, err = buffer.ReadFrom(io.LimitReader(r, limit))
@@ -66,12 +66,12 @@ func sizeOf(r io.Reader) int64 {
 func readStream(r io.Reader, limit int64) (data []byte, isWhole bool, err error) {
 	var pieces [][]byte
 	for size := int64(0); size <= limit; {
-		piece, err := io.ReadAll(io.LimitReader(r, sampleSize))
+		piece, err := io.ReadAll(io.LimitReader(r, fileHeadSize))
 		if err != nil {
 			return nil, false, err
 		}
 		pieces, size = append(pieces, piece), size+int64(len(piece))
-		if len(piece) < sampleSize && size <= limit {
+		if len(piece) < fileHeadSize && size <= limit {
 			return bytes.Join(pieces, nil), true, nil
 		}
 	}
@@ -107,7 +107,7 @@ func noteOversizedOldFiles(olds []fileContent) []Message {
 	var notes []Message
 	for _, c := range olds {
 		for _, m := range c.messages {
-			if m.Rule == ruleSize && m.Severity == Error {
+			if m.Rule == ruleTooLarge && m.Severity == Error {
 				notes = append(notes, Message{Severity: Note, Text: fmt.Sprintf(
 					"the old objects in %s are above a limit and were not read, so their updates were checked as new objects: split the file", m.location())})
 			}
@@ -120,7 +120,7 @@ func noteOversizedOldFiles(olds []fileContent) []Message {
 // if the text is meant for Strimzi, and a warning otherwise.
 func tooLargeMessage(file File, line int, text []byte, problem string) Message {
 	if looksLikeStrimzi(text) {
-		return fileMessage(file, line, Error, ruleSize, "not checked: "+problem+": split it")
+		return fileMessage(file, line, Error, ruleTooLarge, "not checked: "+problem+": split it")
 	}
-	return fileMessage(file, line, Warning, ruleSize, "not checked: "+problem+": split it, or skip it with --exclude")
+	return fileMessage(file, line, Warning, ruleTooLarge, "not checked: "+problem+": split it, or skip it with --exclude")
 }

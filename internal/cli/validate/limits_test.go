@@ -19,7 +19,7 @@ func TestOversizedFileIsReportedOnceWithoutBeingReadInFull(t *testing.T) {
 			t.Fatal(err)
 		}
 		file := OneFile(name, func() (io.ReadCloser, error) { return os.Open(name) })
-		if data, _, err := file.load(maxFileSize); err != nil || len(data) != sampleSize {
+		if data, _, err := file.load(maxFileSize); err != nil || len(data) != fileHeadSize {
 			t.Errorf("read %d bytes, %v", len(data), err)
 		}
 		report, err := Run(t.Context(), Request{Files: []File{file}})
@@ -34,8 +34,8 @@ func TestOversizedFileIsReportedOnceWithoutBeingReadInFull(t *testing.T) {
 
 func TestInputStreamIsReadInFullOnlyIfItFitsTheSizeLimit(t *testing.T) {
 	t.Parallel()
-	const limit = 2 * sampleSize
-	for size, want := range map[int]bool{0: true, sampleSize: true, limit: true, limit + 1: false} {
+	const limit = 2 * fileHeadSize
+	for size, want := range map[int]bool{0: true, fileHeadSize: true, limit: true, limit + 1: false} {
 		data, whole, err := readStream(strings.NewReader(strings.Repeat("x", size)), limit)
 		if err != nil || whole != want || whole && len(data) != size {
 			t.Errorf("%d bytes: read %d, whole %t, %v", size, len(data), whole, err)
@@ -81,7 +81,7 @@ func TestJSONArrayOrYAMLListWithTooManyValuesGetsOneSizeError(t *testing.T) {
 		if err != nil || len(report.Messages) != 1 || len(report.Objects) != 0 {
 			t.Fatalf("%s: %.300v, %v", name, report, err)
 		}
-		if m := report.Messages[0]; m.Severity != Error || m.Rule != ruleSize || !strings.Contains(m.Text, tc.limit) {
+		if m := report.Messages[0]; m.Severity != Error || m.Rule != ruleTooLarge || !strings.Contains(m.Text, tc.limit) {
 			t.Errorf("%s: %s", name, m)
 		}
 	}

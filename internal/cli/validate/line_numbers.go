@@ -40,6 +40,12 @@ func joinFieldPath(prefix, path string) string {
 	}
 }
 
+// yamlNodeAt returns the node at a field path below root, or nil if there is no such field.
+func yamlNodeAt(root *yaml.Node, path string) *yaml.Node {
+	_, node := findField(root, path, 0, maxDepth) // the line numbers are not needed
+	return node
+}
+
 // findField follows path down from node n, which is on the given line. It returns the line of the deepest field on the path that
 // exists. It also returns the node at the end of the path, or nil if the path does not exist in full.
 func findField(n *yaml.Node, path string, line, depth int) (int, *yaml.Node) {

@@ -22,13 +22,13 @@ func (h *header) itemsField() string {
 	return ""
 }
 
-// longListSize is the size in bytes from which a list, such as the output of kubectl get -o yaml, is split so that its items are
-// parsed one by one. The parse tree of the whole list would need many times the memory of its text.
-const longListSize = 64 << 10
+// largeDocumentBytes is the size in bytes from which a list, such as the output of kubectl get -o yaml, is split so that its
+// items are parsed one by one. The parse tree of the whole list would need many times the memory of its text.
+const largeDocumentBytes = 64 << 10
 
 // splitLongList splits a long list into one document per item. Any other document is returned unchanged.
 func splitLongList(doc *document) []*document {
-	if len(doc.text) < longListSize {
+	if len(doc.text) < largeDocumentBytes {
 		return []*document{doc}
 	}
 	splitItems := splitYAMLList
@@ -71,7 +71,7 @@ func splitYAMLList(doc *document) []*document {
 	if after := bytes.Index(doc.text, []byte("\nitems:")); begin != 0 {
 		begin = after + 1
 	}
-	if !bytes.HasPrefix(doc.text[begin:], []byte("items:")) || anyTextBefore(doc.text, "&", beforeAnchor.Match) {
+	if !bytes.HasPrefix(doc.text[begin:], []byte("items:")) || anyOccurrencePrecededBy(doc.text, "&", beforeAnchor.Match) {
 		return nil
 	}
 	starts, indent, end := itemStarts(doc.text, begin)

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const ruleKafkaUnread = "kafka-not-compared"
+const ruleKafkaNotCompared = "kafka-not-compared"
 
 // Kafka is the running cluster that topics are compared with.
 type Kafka struct {
@@ -42,10 +42,10 @@ type liveKafka struct {
 // not tell.
 func (m *manifest) clusterName() string {
 	switch {
-	case m.object == nil || m.gaps.clusterUnknown:
+	case m.object == nil || m.incomplete.clusterUnknown:
 	case m.kind == apiv1.KindKafkaTopic:
 		return m.object.GetLabels()[apiv1.LabelCluster]
-	case m.kind == apiv1.KindKafka && !m.gaps.hasPlaceholderAt("metadata.name") && !m.gaps.isPatch:
+	case m.kind == apiv1.KindKafka && !m.incomplete.hasPlaceholderAt("metadata.name") && !m.incomplete.isPatch:
 		return m.name
 	}
 	return ""
@@ -82,8 +82,9 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 	}
 	var err error
 	if k.cluster, err = loss.Read(ctx, k.Admin, topics, hasKafka); err != nil {
-		return k, []Message{kafkaUnreadWarning("the manifests were not compared with Kafka, and all figures are unknown", err)}, nil
+		return k, []Message{kafkaNotComparedWarning("the manifests were not compared with Kafka, and all figures are unknown", err)}, nil
 	}
+	// The previous versions of the manifests are known if they come from --old or from the Kubernetes cluster.
 	k.state = &rule.Live{
 		Defaults: k.cluster.Defaults, KnowsOld: req.Old != nil || req.Cluster != nil,
 		Configs: map[string]observed.TopicConfigs{}, Partitions: map[string]int64{},
@@ -104,17 +105,17 @@ func (k *liveKafka) fillState() (warnings []Message) {
 		}
 	}
 	if slices.Sort(unreadTopics); len(unreadTopics) > 0 {
-		warnings = append(warnings, kafkaUnreadWarning("the configs of "+words.Named("topic", unreadTopics,
+		warnings = append(warnings, kafkaNotComparedWarning("the configs of "+words.Named("topic", unreadTopics,
 			words.Few)+" were not compared with Kafka", k.cluster.Configs[unreadTopics[0]].Err()))
 	}
 	if err := k.cluster.DefaultsErr; err != nil {
-		warnings = append(warnings, kafkaUnreadWarning("some of the cluster's defaults could not be read", err))
+		warnings = append(warnings, kafkaNotComparedWarning("some of the cluster's defaults could not be read", err))
 	}
 	return warnings
 }
 
-func kafkaUnreadWarning(problem string, err error) Message {
-	return fileMessage(File{}, 0, Warning, ruleKafkaUnread, problem+": "+observed.Reason(err))
+func kafkaNotComparedWarning(problem string, err error) Message {
+	return fileMessage(File{}, 0, Warning, ruleKafkaNotCompared, problem+": "+observed.Reason(err))
 }
 
 // checkClusterName returns an error unless it is clear which manifests belong to the running cluster. Otherwise topics could be
@@ -137,10 +138,10 @@ func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 }
 
 // isAboutClusterDefault reports whether a message is about a change to a cluster-wide default, such as log.retention.ms, in a
-// Kafka resource. m.losses normally lists the topics that would lose records, but it is empty if the user cannot see any topic
-// that inherits the default. The rule's name is therefore checked too.
+// Kafka resource. m.deletingChanges normally lists the topics that would lose records, but it is empty if the user cannot see any
+// topic that inherits the default. The rule's name is therefore checked too.
 func (m *Message) isAboutClusterDefault() bool {
-	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
+	return m.Kind == apiv1.KindKafka && (len(m.deletingChanges) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
 // addLossFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
@@ -156,8 +157,8 @@ func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
 	var lossMessages []*Message
 	var changes [][]loss.Change
 	for i := range messages {
-		if m := &messages[i]; k.covers(m.cluster) && (len(m.losses) > 0 || isIncomplete(m)) {
-			lossMessages, changes = append(lossMessages, m), append(changes, m.losses)
+		if m := &messages[i]; k.covers(m.cluster) && (len(m.deletingChanges) > 0 || isIncomplete(m)) {
+			lossMessages, changes = append(lossMessages, m), append(changes, m.deletingChanges)
 		}
 	}
 	if len(lossMessages) == 0 {

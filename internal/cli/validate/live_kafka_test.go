@@ -79,7 +79,7 @@ func TestEstimatingRecordLossForManyTopicsNeedsOnlyAFewReadOnlyRequests(t *testi
 	}
 }
 
-func TestShorterRetentionStillWarnsWithoutARecordCountIfKafkaIsUnreachable(t *testing.T) {
+func TestShorterRetentionStillCausesAWarningIfKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	cluster, live := fakeKafka(t, time.Second, "a")
 	cluster.Close()

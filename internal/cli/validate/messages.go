@@ -51,12 +51,13 @@ type Message struct {
 
 	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
 	objectLine int
-	// losses are the record-deleting changes that the message warns about, such as a shorter retention. They are the input for
-	// computing Loss. cluster is the name of the Kafka cluster that they affect.
-	losses  []loss.Change
-	cluster string
-	// removedFrom is set if the message is about a manifest that the change removes. File then names the previous version in the
-	// --old folder, and removedFrom is the corresponding path among the new files.
+	// deletingChanges are the record-deleting changes that the message warns about, such as a shorter retention. They are the
+	// input for computing Loss. cluster is the name of the Kafka cluster that they affect.
+	deletingChanges []loss.Change
+	cluster         string
+	// removedFrom is set if the message is about a manifest that the change removes. File then names the copy in the --old
+	// folder, such as .old/topics/a.yaml. removedFrom names the file that the change has edited or deleted, such as
+	// topics/a.yaml.
 	removedFrom string
 }
 
@@ -98,9 +99,9 @@ func (m Message) String() string {
 // location returns the file and, if it is known, the line.
 func (m Message) location() string {
 	if m.Line > 0 {
-		return fmt.Sprintf("%s:%d", pathAtLineStart(m.File), m.Line)
+		return fmt.Sprintf("%s:%d", escapePathAtLineStart(m.File), m.Line)
 	}
-	return pathAtLineStart(m.File)
+	return escapePathAtLineStart(m.File)
 }
 
 // maxMessages limits the messages for one object, because finding the line of each takes time proportional to the object's size.
@@ -131,7 +132,7 @@ func (m *manifest) message(f rule.Finding) Message {
 		File: m.file, Line: m.doc.lineOf(m.pathInDocument, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
 		Rule: f.Rule, Path: at, Text: f.Text(), Policy: f.Policy, Suggestion: f.Suggestion,
-		objectLine: m.line(), losses: f.Losses, cluster: m.clusterName(),
+		objectLine: m.line(), deletingChanges: f.Losses, cluster: m.clusterName(),
 	}
 }
 

@@ -16,16 +16,17 @@ const ruleMoved = "manifest-moved"
 
 // warnAboutMoves warns about manifests that a change moves to another folder. The two folders may be deployed by different Argo
 // CD Applications or Flux Kustomizations. The deployer of the old folder then prunes (deletes) the resources. Resources that move
-// between the same two folders share one warning.
+// between the same two folders share one warning. A resource also counts as moved if one kustomization stops including it and
+// another one starts.
 func (r *removalChecker) warnAboutMoves(s *objectSet, req Request) (messages []Message) {
 	type route struct{ from, to string }
 	var routes []route
 	groups := map[route][]removal{}
 	for _, moved := range r.movedManifests {
 		if !r.survivesPruning(moved, s, req) {
-			folders := route{filepath.Dir(moved.newPath), moved.movedTo}
-			if moved.droppedBy != "" {
-				folders.from = filepath.Dir(moved.droppedBy)
+			folders := route{filepath.Dir(moved.originalPath), moved.movedTo}
+			if moved.droppedByKustomization != "" {
+				folders.from = filepath.Dir(moved.droppedByKustomization)
 			}
 			if groups[folders] == nil {
 				routes = append(routes, folders)

@@ -40,15 +40,15 @@ var (
 // addIfRelevant stores a document that is not a Strimzi resource, if it can influence what is rendered: an object of Argo CD or
 // Flux, a Chart.yaml, a ConfigMap or a Secret.
 func (s *renderInput) addIfRelevant(file File, h header, raw []byte) {
-	switch category := h.skipCategory(); {
-	case deployerKinds.MatchString(category), path.Base(cleanSlashPath(file.Name)) == chartFile:
+	switch versionAndKind := h.skipCategory(); {
+	case deployerKinds.MatchString(versionAndKind), path.Base(cleanSlashPath(file.Name)) == chartFile:
 		var object map[string]any
 		_ = json.Unmarshal(raw, &object) // a document that is not an object stays empty
 		if spec, ok := object["spec"].(map[string]any); ok {
 			object = spec
 		}
 		s.deployers = mergeMaps(s.deployers, map[string]map[string]any{h.Kind + h.Metadata.Name: object})
-	case category == "v1 ConfigMap", category == "v1 Secret":
+	case versionAndKind == "v1 ConfigMap", versionAndKind == "v1 Secret":
 		var object struct{ Data, StringData map[string]string }
 		_ = json.Unmarshal(raw, &object)
 		s.variables = mergeMaps(mergeMaps(s.variables, object.Data), object.StringData)
@@ -149,7 +149,7 @@ func changesBetween(old, current revision) (changes []changedFile) {
 }
 
 func (c fileContent) hasKafkaResources() bool {
-	return len(c.uncheckedTemplates) > 0 || slices.ContainsFunc(c.manifests, (*manifest).holdsRecords)
+	return len(c.uncheckedTemplates) > 0 || slices.ContainsFunc(c.manifests, (*manifest).isKafkaPoolOrTopic)
 }
 
 // indexKafkaResources records which folders, charts, kustomizations and placeholders of one revision have to do with Kafka
@@ -168,7 +168,7 @@ func (r *indirectChangeFinder) indexKafkaResources(v revision, included inclusio
 			}
 		}
 		for _, m := range c.manifests {
-			for _, p := range m.gaps.placeholders {
+			for _, p := range m.incomplete.placeholders {
 				r.placeholders = append(r.placeholders, p.text)
 			}
 		}
@@ -215,13 +215,13 @@ func (k *kustomization) renderingFields() map[string]any {
 	}
 	var patches []any
 	for _, p := range k.patches() {
-		target := fieldAddition{}
+		targetKind := "" // the kind of the objects that the patch applies to; empty for any kind
 		if p.Target != nil {
-			target.kind = p.Target.Kind
+			targetKind = p.Target.Kind
 		} else if docs := splitDocuments([]byte(p.Patch)); len(docs) == 1 {
-			target = p.addedFields(docs[0])
+			targetKind = p.addedFields(docs[0]).kind
 		}
-		if target.kind == "" || strings.Contains(target.kind, "Kafka") {
+		if targetKind == "" || strings.Contains(targetKind, "Kafka") {
 			raw, _ := json.Marshal(p.Target) // cannot fail, because the value was decoded from JSON
 			patches = append(patches, p.Path, p.Patch, string(raw))
 		}
@@ -283,7 +283,7 @@ func (c changedFile) mentionsKafka() bool {
 // changesValues reports whether a change is to Helm values that may affect Kafka resources. The file is recognized by its name,
 // because its chart may be in another folder or repository.
 func (r *indirectChangeFinder) changesValues(name string, c changedFile) bool {
-	isValues := valuesFileName.MatchString(name) && len(c.oldContent.manifests) == 0 && c.oldContent.skipped[skippedNoObject] > 0
+	isValues := valuesFileName.MatchString(name) && len(c.oldContent.manifests) == 0 && c.oldContent.skipped[skippedNotKubernetesObject] > 0
 	return isValues && (c.mentionsKafka() || len(r.kafkaCharts) > 0 && !r.isInUnrelatedChart(name))
 }
 
@@ -297,7 +297,7 @@ func changesTemplate(name string, c changedFile) bool {
 // Other documents, such as a JSON patch or kustomize's own configuration, can change Kafka resources.
 func skipsOnlyOrdinaryObjects(c fileContent) bool {
 	for category := range c.skipped {
-		if category == skippedNoObject || category == skippedNotYAML || strings.HasPrefix(category, "builtin") ||
+		if category == skippedNotKubernetesObject || category == skippedNotYAML || strings.HasPrefix(category, "builtin") ||
 			strings.Contains(category, "kustomize.config") {
 			return false
 		}
@@ -307,14 +307,14 @@ func skipsOnlyOrdinaryObjects(c fileContent) bool {
 
 // isTemplated reports whether a manifest is a Kafka resource that cannot be compared until it is rendered.
 func isTemplated(m *manifest) bool {
-	return m.holdsRecords() && (m.doc.isTemplate || m.gaps.hasPlaceholderKeys || m.gaps.decisiveValueUnknown || m.gaps.isPatch ||
-		len(m.gaps.placeholders) > 0 && !m.definesObject())
+	return m.isKafkaPoolOrTopic() && (m.doc.isTemplate || m.incomplete.hasUntrackedPlaceholders || m.incomplete.crossFieldChecksUnreliable || m.incomplete.isPatch ||
+		len(m.incomplete.placeholders) > 0 && !m.definesObject())
 }
 
 // isPatchedLater reports whether a kustomize patch sets a field of the manifest that decides which records are deleted, such as a
 // topic config or the storage.
 func isPatchedLater(m *manifest) bool {
-	return m.holdsRecords() && slices.ContainsFunc(m.gaps.suppliedPaths, func(at string) bool {
+	return m.isKafkaPoolOrTopic() && slices.ContainsFunc(m.incomplete.fieldsSetByRendering, func(at string) bool {
 		return isFieldWithin(at, "spec.config") || isFieldWithin(at, "spec.storage") ||
 			strings.HasPrefix(at, "spec.kafka.config.log.") || at == "spec.roles"
 	})
@@ -370,7 +370,7 @@ func (r *indirectChangeFinder) transformsExistingResources(folder string) bool {
 func (r *indirectChangeFinder) allResourcesRemovedOrMoved(folder string) bool {
 	all := len(r.inclusions[0].resourcesIn[folder]) > 0
 	r.revisions[0].index.eachResource(folder, map[string]bool{},
-		func(m *manifest) { all = all && (r.removedOrMoved[m] || !m.holdsRecords()) })
+		func(m *manifest) { all = all && (r.removedOrMoved[m] || !m.isKafkaPoolOrTopic()) })
 	return all
 }
 
@@ -391,7 +391,7 @@ func (r *indirectChangeFinder) changesChart(name string, c changedFile) bool {
 			}
 			manifests := slices.Concat(c.oldContent.manifests, c.newContent.manifests)
 			return isTemplate(name) || len(c.oldContent.uncheckedTemplates)+len(c.newContent.uncheckedTemplates) > 0 ||
-				slices.ContainsFunc(manifests, func(m *manifest) bool { return m.holdsRecords() && m.incompleteReason() != "" })
+				slices.ContainsFunc(manifests, func(m *manifest) bool { return m.isKafkaPoolOrTopic() && m.incompleteReason() != "" })
 		}
 	}
 	return false

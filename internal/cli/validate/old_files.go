@@ -40,6 +40,7 @@ func assignOldObjects(manifests []*manifest, olds []fileContent, live liveConten
 		}
 		if len(candidates) == 1 {
 			m.oldUnreadable = candidates[0].object == nil && m.kind == apiv1.KindKafkaTopic
+			// The schema check needs the unstructured form of the old object, which also has the fields that the Go types lack.
 			m.schemaCheck.old = candidates[0].schemaCheck.object
 		}
 		switch {
@@ -54,7 +55,9 @@ func assignOldObjects(manifests []*manifest, olds []fileContent, live liveConten
 	}
 }
 
-// predecessors returns the old manifests that m may be an update of. It narrows the candidates down in three steps:
+// predecessors returns the old manifests that m may be an update of. An environment is a set of files that are applied together,
+// such as overlays/dev or overlays/prod. It is guessed from the names of files and folders, and from objects that are defined
+// twice (see environments.go). The candidates are narrowed down in three steps:
 //
 //   - It ignores manifests in other environments, such as dev for a manifest in prod.
 //   - It prefers manifests with the same relative path as m.
@@ -63,7 +66,7 @@ func predecessors(m *manifest, olds []*manifest, paths pathTree) []*manifest {
 	var found []*manifest
 	best := 0
 	for _, old := range olds {
-		if paths.nodeAt(m.relativePath).inOtherEnvironment(paths.nodeAt(old.relativePath)) {
+		if paths.getOrAddNode(m.relativePath).inOtherEnvironment(paths.getOrAddNode(old.relativePath)) {
 			continue
 		}
 		similarity := 0

@@ -36,7 +36,7 @@ func (r *Report) Write(w io.Writer, format string) error {
 }
 
 func (r *Report) writeText(w io.Writer) error {
-	for _, m := range mergeEphemeralWarnings(r.Messages) {
+	for _, m := range mergeEphemeralStorageWarnings(r.Messages) {
 		if _, err := fmt.Fprintln(w, m); err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (r *Report) writeJSON(w io.Writer) error {
 		Errors     int            `json:"errors"`
 		Warnings   int            `json:"warnings"`
 		Skipped    map[string]int `json:"skipped"`
-		Incomplete map[string]int `json:"incomplete,omitempty"`
+		Incomplete map[string]int `json:"incomplete,omitempty"` // partly checked manifests, by reason, such as "patch"
 		Messages   []Message      `json:"messages"`
 	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, r.Incomplete, append([]Message{}, r.Messages...)})
 	if err == nil {

@@ -18,7 +18,7 @@ var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[a-z_]\w*`, // shell variables, but not Java's Outer$Inner or Event Hubs' $ConnectionString
 	`\{[A-Za-z_][\w.-]*\}`, `<[A-Za-z][\w .:/#|-]*>`, // {name} as in format strings; <name> as in docs and Argo CD plugins
 	`__[A-Z][A-Z0-9_]*__`, `%%?[A-Z][A-Z0-9_]+%%?`, `@@?[A-Za-z][\w.]+@@?`, // sed, Maven
-	`^\(.*\)$`, `^ENC\[`, // Chainsaw, SOPS
+	`^\(.*\)$`, `^ENC\[`, // Chainsaw (a Kubernetes test tool), SOPS
 }, "|"))
 
 // configProvider matches ${provider:path:key}, which Kafka itself resolves. It does not match shell expansions such as
@@ -68,10 +68,10 @@ var patchDirective = regexp.MustCompile(`^\$(patch$|retainKeys$|setElementOrder/
 // and is checked only with the rules that look at single values.
 const maxPlaceholders = 500
 
-// gapScanner walks the parsed content of an object. It records the object's gaps, which are its placeholders and the signs that
-// it is only a patch or a test assertion. It also normalizes the content to what kubectl would send.
-type gapScanner struct {
-	gaps
+// placeholderScanner walks the parsed content of an object. It records the object's placeholders, and the signs that it is only a
+// patch or a test assertion. It also normalizes the content to what kubectl would send.
+type placeholderScanner struct {
+	incompleteness
 	text []byte // the text of the document
 	path []string
 	// changed is true if the scan has modified the content, so that it no longer matches the original JSON.
@@ -81,7 +81,7 @@ type gapScanner struct {
 	fieldRemovers map[string]func() string
 }
 
-func (s *gapScanner) scanFields(object map[string]any) {
+func (s *placeholderScanner) scanFields(object map[string]any) {
 	for key, value := range object {
 		if s.recordNonFieldKey(key) {
 			delete(object, key)
@@ -94,16 +94,16 @@ func (s *gapScanner) scanFields(object map[string]any) {
 	}
 }
 
-// recordNonFieldKey records in s.gaps a key that is not a field name, but a patch directive, a Chainsaw expression or a
-// placeholder. It returns true for such a key, which the caller must then remove.
-func (s *gapScanner) recordNonFieldKey(key string) bool {
+// recordNonFieldKey records in s a key that is not a field name, but a patch directive, a Chainsaw expression or a placeholder.
+// It returns true for such a key, which the caller must then remove.
+func (s *placeholderScanner) recordNonFieldKey(key string) bool {
 	switch {
 	case strings.HasPrefix(key, "$") && patchDirective.MatchString(key):
 		s.isPatch = true
 	case strings.HasPrefix(key, "(") || strings.HasPrefix(key, "~."): // expressions of Chainsaw
-		s.isAssertion = true
+		s.isTestAssertion = true
 	case placeholderIn(key, false) != "":
-		s.hasPlaceholderKeys = true
+		s.hasUntrackedPlaceholders = true
 	default:
 		return false
 	}
@@ -112,7 +112,7 @@ func (s *gapScanner) recordNonFieldKey(key string) bool {
 
 // scanValue scans a value and returns its normalized form. parent is the nearest enclosing mapping, and s.path[:depth] is the
 // path of the field of parent that holds the value. For the list item spec.roles.0, parent is the spec, and depth is 2.
-func (s *gapScanner) scanValue(value any, parent map[string]any, depth int) any {
+func (s *placeholderScanner) scanValue(value any, parent map[string]any, depth int) any {
 	switch v := value.(type) {
 	case float64:
 		if v == math.Trunc(v) && math.Abs(v) < 1<<53 { // kubectl sends 12.0 as 12
@@ -139,8 +139,9 @@ func (s *gapScanner) scanValue(value any, parent map[string]any, depth int) any 
 
 // unquotedPlaceholder recognizes an unquoted placeholder such as {name}, which YAML parses as a mapping, and returns its original
 // text. It returns an empty string for any other mapping.
-func (s *gapScanner) unquotedPlaceholder(object map[string]any) string {
-	if len(object) != 1 || len(s.text) > longListSize {
+func (s *placeholderScanner) unquotedPlaceholder(object map[string]any) string {
+	// Large documents are left out, because the search below reads the whole text for each mapping.
+	if len(object) != 1 || len(s.text) > largeDocumentBytes {
 		return ""
 	}
 	for key, value := range object {
@@ -152,19 +153,19 @@ func (s *gapScanner) unquotedPlaceholder(object map[string]any) string {
 }
 
 // recordPlaceholder records the placeholder in a value, and reports whether there is one.
-func (s *gapScanner) recordPlaceholder(value string, parent map[string]any, depth int) bool {
+func (s *placeholderScanner) recordPlaceholder(value string, parent map[string]any, depth int) bool {
 	text := placeholderIn(value, slices.ContainsFunc(s.path, operatorExpandsBracesBelow))
 	if text == "" {
 		return false
 	}
 	if len(s.placeholders) == maxPlaceholders {
-		s.hasPlaceholderKeys = true
+		s.hasUntrackedPlaceholders = true
 		return true
 	}
 	at, field, key := strings.Join(s.path, "."), strings.Join(s.path[:depth], "."), s.path[depth-1]
 	s.placeholders = append(s.placeholders, placeholder{path: at, text: text, affectedSection: sectionAffectedBy(s.path[:depth])})
-	s.decisiveValueUnknown, s.clusterUnknown =
-		s.decisiveValueUnknown || affectsOtherFields(s.path[:depth]), s.clusterUnknown || at == clusterLabelPath
+	s.crossFieldChecksUnreliable, s.clusterUnknown =
+		s.crossFieldChecksUnreliable || affectsOtherFields(s.path[:depth]), s.clusterUnknown || at == clusterLabelPath
 	if s.fieldRemovers == nil {
 		s.fieldRemovers = map[string]func() string{}
 	}
@@ -181,7 +182,7 @@ var upToFirstListIndex = regexp.MustCompile(`^.*?\.\d+\b`)
 // removeIfPlaceholder is called with the path of a value that has the wrong type, such as a string in spec.partitions. If that
 // value is a placeholder, the type is not a mistake. The method then deletes the field, so that the rest of the object can be
 // decoded, and returns true.
-func (s *gapScanner) removeIfPlaceholder(path string) bool {
+func (s *placeholderScanner) removeIfPlaceholder(path string) bool {
 	remove := s.fieldRemovers[dottedPath(path)]
 	if remove == nil {
 		return false
@@ -189,6 +190,6 @@ func (s *gapScanner) removeIfPlaceholder(path string) bool {
 	field := remove()
 	s.placeholders = append(s.placeholders,
 		placeholder{path: field, affectedSection: cmp.Or(upToFirstListIndex.FindString(field), field)})
-	s.changed, s.decisiveValueUnknown = true, s.decisiveValueUnknown || field != "spec.partitions" // no other field depends on spec.partitions
+	s.changed, s.crossFieldChecksUnreliable = true, s.crossFieldChecksUnreliable || field != "spec.partitions" // no other field depends on spec.partitions
 	return true
 }

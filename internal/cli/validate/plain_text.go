@@ -11,14 +11,15 @@ import (
 // anyone's pull request, and reports go to terminals and CI logs.
 //
 // words.Line does the escaping. It also escapes a leading "::", because GitHub Actions reads a line that begins that way as a
-// command. The middle of a line does not need that, so plainText hides the beginning behind a dot, and removes the dot afterward.
+// command. The middle of a line does not need that, so plainText prepends a dot, which keeps s from being at the start of the
+// line, and removes the dot from the result.
 func plainText(s string) string {
 	return words.Line("." + s)[1:]
 }
 
-// plainPath is like plainText, but for a path that a program, such as a CI system, uses to locate the file. It leaves Unicode
+// escapePathForCI is like plainText, but for a path that a program, such as a CI system, uses to locate the file. It leaves Unicode
 // spaces such as U+3000 unescaped, because they are harmless, and common in file names in some languages.
-func plainPath(path string) string {
+func escapePathForCI(path string) string {
 	var b strings.Builder
 	start := 0
 	for i, r := range path {
@@ -30,9 +31,9 @@ func plainPath(path string) string {
 	return b.String() + plainText(path[start:])
 }
 
-// pathAtLineStart is like plainText, but for a path that is printed at the start of a line. GitHub Actions reads a line that
+// escapePathAtLineStart is like plainText, but for a path that is printed at the start of a line. GitHub Actions reads a line that
 // begins with "::" as a command. Such a path gets the prefix "./", which prevents that and still names the same file.
-func pathAtLineStart(path string) string {
+func escapePathAtLineStart(path string) string {
 	// A path that consists of one colon also forms "::", because the message puts another colon after the path.
 	if strings.HasPrefix(strings.TrimLeft(path, " ")+":", "::") {
 		path = "./" + path

@@ -41,7 +41,7 @@ func TestControlCharactersInFileNamesAreEscaped(t *testing.T) {
 	}
 }
 
-func TestEveryOutputFormatEscapesControlCharactersAndJSONDecodesToTheOriginalText(t *testing.T) {
+func TestControlCharactersAreEscapedInEveryOutputFormat(t *testing.T) {
 	t.Parallel()
 	const odd, inYAML = "a\x7f\u009b\u202e##[error]", `"a\x7f\u009b\u202e##[error]"`
 	report := repository{

@@ -41,7 +41,7 @@ type budgetScope struct {
 // forTopic returns the policies that can be checked for a topic. It omits those that depend on a namespace or a cluster that the
 // manifest does not specify.
 func (p *policyChecker) forTopic(m *manifest) policy.Set {
-	noNamespace, noCluster := m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
+	noNamespace, noCluster := m.namespace == "" || m.incomplete.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
 	if !noNamespace && !noCluster {
 		return p.all
 	}
@@ -56,7 +56,7 @@ func (p *policyChecker) forTopic(m *manifest) policy.Set {
 func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Message {
 	var names []string
 	for _, m := range manifests {
-		if m.kind == apiv1.KindKafkaTopic && m.object != nil && !m.isPartial() && len(p.forTopic(m)) < len(p.all) {
+		if m.kind == apiv1.KindKafkaTopic && m.object != nil && !m.mayLackFields() && len(p.forTopic(m)) < len(p.all) {
 			names = append(names, m.name)
 		}
 	}
@@ -68,18 +68,18 @@ func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Messag
 		words.Named("KafkaTopic", names, words.Few)))}
 }
 
-// recordIfRefusedAsExternal records a topic that passes the policies here, but that the admission webhook might refuse.
+// recheckPoliciesAsExternalCluster records a topic that passes the policies here, but that the admission webhook might refuse.
 //
 // With --bootstrap-server, the policies are checked with the broker defaults of the running cluster. If the files have no Kafka
 // resource for that cluster, it may be an external cluster (one that runs without a Kafka resource), whose defaults the webhook
 // does not know. So the topic is validated again as external, and recorded if a policy then refuses it.
-func (p *policyChecker) recordIfRefusedAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
+func (p *policyChecker) recheckPoliciesAsExternalCluster(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
 	result rule.Result) {
 	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
 		return
 	}
 	related.External = true
-	if slices.ContainsFunc(m.certainFindings(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
+	if slices.ContainsFunc(m.dropUnreliableFindings(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
 		return f.Policy != "" && !slices.ContainsFunc(result.Refusals, func(known rule.Finding) bool { return known.Path.String() == f.Path.String() })
 	}) {
 		p.mu.Lock()
@@ -88,8 +88,9 @@ func (p *policyChecker) recordIfRefusedAsExternal(m *manifest, object metav1.Obj
 	}
 }
 
-// noteRefusedIfExternal returns a note about the topics that recordIfRefusedAsExternal has recorded.
-func (p *policyChecker) noteRefusedIfExternal() []Message {
+// suggestExternalClusterFlag returns a note about the topics that recheckPoliciesAsExternalCluster has recorded. It suggests
+// --external-cluster, which makes this command report the same errors as the admission webhook.
+func (p *policyChecker) suggestExternalClusterFlag() []Message {
 	if len(p.refusedIfExternal) == 0 {
 		return nil
 	}
@@ -112,7 +113,9 @@ func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string)
 	defer p.mu.Unlock()
 	scope := budgetScope{l.subject.namespace, l.set.pathTree[l.subject.file]}
 	if file := scope.fileOrFolder; file.parent != nil && len(file.stages)+len(file.repeatedObjects) == 0 {
-		scope.fileOrFolder = file.parent // nothing ties the file to an environment of its own, so use its folder's totals
+		// The file's name mentions no stage, such as dev or prod, and no other file defines the same objects. The file is
+		// therefore applied together with the rest of its folder, and shares the folder's totals.
+		scope.fileOrFolder = file.parent
 	}
 	if p.totals == nil {
 		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
@@ -139,10 +142,10 @@ func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.Charge 
 	if m == nil || m.object == nil || p.charges[m] != nil {
 		return p.charges[m]
 	}
-	t, charges := m.completeTopic(), map[*policy.Policy]policy.Charge{}
+	t, charges := m.decodeFullTopic(), map[*policy.Policy]policy.Charge{}
 	for _, topicPolicy := range p.all {
 		if charge := topicPolicy.ChargeFor(t); charge.Partitions > 0 {
-			if m.gaps.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
+			if m.incomplete.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
 				charge.Topic = ""
 			}
 			charges[topicPolicy] = charge

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-func TestExternalClusterFlagIsSuggestedIfATopicMeetsPoliciesOnlyThroughBrokerDefaults(t *testing.T) {
+func TestNoteSaysThatPoliciesMayRefuseATopicIfItsClusterIsExternal(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, config: {retention.ms: {max: 30d}}}]"))
 	if err != nil {

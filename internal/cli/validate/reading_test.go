@@ -167,7 +167,7 @@ func TestTopicConfigWithoutAValueOnlyCausesAWarning(t *testing.T) {
 	wantProblems(t, repository{"f.yaml": topicHead + "spec:\n  config:\n    retention.ms: {a: b}\n"}.check(t), "f.yaml:9 error topic-config-shape")
 }
 
-func TestKafkaTopicInALargeYAMLListIsCheckedEvenAfterANamespaceDocument(t *testing.T) {
+func TestLargeFileIsCheckedWhenItsFirstDocumentIsNotAStrimziResource(t *testing.T) {
 	t.Parallel()
 	item := "- " + strings.ReplaceAll(strings.TrimSpace(zeroPartitions), "\n", "\n  ") + "\n"
 	padding := strings.Repeat("# "+strings.Repeat("x", 1<<20)+"\n", 5)

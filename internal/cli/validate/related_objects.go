@@ -17,7 +17,9 @@ import (
 
 // Many validation rules need objects besides the one that they check, such as the Kafka of a KafkaTopic. They get these through
 // validation.Source, which relatedLookup implements here. It searches an objectSet, which holds the manifests of all files and
-// the objects of the live cluster. The field l.subject is the manifest that is being checked.
+// the objects stored in Kubernetes. The field l.subject is the manifest that is being checked. An environment is a set of files
+// that are applied together, such as overlays/dev or overlays/prod. It is guessed from the names of files and folders, and from
+// objects that are defined twice (see environments.go).
 
 var _ validation.Source = (*relatedLookup)(nil)
 
@@ -48,8 +50,8 @@ func (l *relatedLookup) Clusters(_ context.Context, object metav1.Object) ([]str
 // Topics implements validation.Source.
 func (l *relatedLookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
-	// spec.replicas of a topic in an external cluster can change only if the operator's replicasEngine setting allows Sluice to
-	// move replicas in that cluster. That setting is unknown here, so assume that it does.
+	// spec.replicas of a topic in an external cluster can change only if the operator is configured to reassign replicas in that
+	// cluster. That setting is unknown here, so assume that it does.
 	external := slices.Contains(l.externalClusters, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.subject)}
 	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.subject), l.budgetUsed
@@ -61,7 +63,7 @@ func (l *relatedLookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Rel
 	}
 	related.Topics = l.similarTopics(t)
 	if l.set.checksStoredObjects {
-		related.Topics = withoutNonManagingDuplicates(t, related.Topics)
+		related.Topics = keepOnlyManagerAmongDuplicates(t, related.Topics)
 	}
 	return related, nil
 }
@@ -74,7 +76,7 @@ func (l *relatedLookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.Kafka
 			switch other, ok := m.object.(*apiv1.KafkaTopic); {
 			case !ok, m.objectKey == l.subject.objectKey:
 			case other.ClaimedName() == name: // decode the whole topic, because the rules for protected topics read its configs
-				topics = append(topics, *m.completeTopic())
+				topics = append(topics, *m.decodeFullTopic())
 			case t.Status.TopicName == "": // only a new topic can collide; Kafka has accepted existing names
 				topics = append(topics, *other)
 			}
@@ -96,7 +98,7 @@ func (l *relatedLookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaT
 			if m.clusterName() != l.subject.name || (&relatedLookup{set: l.set, subject: m}).find(l.subject.objectKey) != l.subject {
 				continue
 			}
-			t := *m.completeTopic()
+			t := *m.decodeFullTopic()
 			if old, _ := m.old.(*apiv1.KafkaTopic); old.Protected() {
 				t = *old
 			}
@@ -109,8 +111,8 @@ func (l *relatedLookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaT
 }
 
 // Template implements validation.Source. It returns the named KafkaRebalance template, and whether the answer is certain. A
-// template that is not found may just be in a file that was not passed. It counts as certainly missing only if the live cluster
-// was read completely, or if the files have other templates in the same namespace.
+// template that is not found may just be in a file that was not passed. It counts as certainly missing only if the Kubernetes
+// cluster was read completely, or if the files have other templates in the same namespace.
 func (l *relatedLookup) Template(_ context.Context, _, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
 	templateKey := objectKey{apiv1.KindKafkaRebalance, l.subject.namespace, name}
 	if m := l.find(templateKey); m != nil {
@@ -123,7 +125,7 @@ func (l *relatedLookup) Template(_ context.Context, _, name string) (template *a
 		(l.set.liveIsComplete || slices.ContainsFunc(l.set.rebalanceTemplates[l.subject.namespace], l.isAppliedWith)), nil
 }
 
-// PoolsWithPodNames implements validation.Source.
+// PoolsWithPodNames implements validation.Source. It returns the node pools whose pod names have the same prefix as those of p.
 func (l *relatedLookup) PoolsWithPodNames(_ context.Context, p *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error) {
 	var pools []apiv1.KafkaNodePool
 	for _, k := range l.set.poolsByPodPrefix[joinIndexKey(l.subject.namespace, nodepool.PodPrefix(p))] {
@@ -155,6 +157,7 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 	}
 	// Search for the pools from the Kafka's own file, so that the same definitions are chosen as when the Kafka is validated.
 	related := (&relatedLookup{set: l.set, subject: kafka}).poolsAndFacts(kafkaKey, l.subject)
+	// Only an object from a file has a document. A Kafka from a file is expected to come with all of its pools.
 	related.SameSource = kafka.doc != nil
 	return related, nil
 }
@@ -209,12 +212,12 @@ func (l *relatedLookup) pools(kafka objectKey) (pools []*manifest, mayHaveMore b
 }
 
 // mayMissPool reports whether the cluster may have another pool besides the given pools. That is so if there is a node pool whose
-// content is unknown, for example a template.
+// content is unknown, for example because it is in a Helm template.
 //
 // Such a pool is assumed to belong to another cluster if it is outside the folder of l.subject, and farther away in the directory
 // tree than all given pools. But if the given pools lack brokers or controllers, a pool must be missing, so distance is ignored.
 func (l *relatedLookup) mayMissPool(pools []*manifest) bool {
-	minNearness := l.set.pathTree[l.subject.file].nearnessOfFolder()
+	minNearness := l.set.pathTree[l.subject.file].minNearnessWithinOwnFolder()
 	var hasBrokers, hasControllers bool
 	for _, m := range pools {
 		pool := m.object.(*apiv1.KafkaNodePool)
@@ -230,7 +233,7 @@ func (l *relatedLookup) mayMissPool(pools []*manifest) bool {
 	})
 }
 
-// objectSet holds all known objects: the manifests in the files, and the objects of the live cluster that no file replaces.
+// objectSet holds all known objects: the manifests in the files, and the objects of the Kubernetes cluster that no file replaces.
 type objectSet struct {
 	// byKey holds the definitions of each object. It keeps at most two from each file, which is enough to know that the
 	// definition is ambiguous.
@@ -247,22 +250,23 @@ type objectSet struct {
 	topics map[string][]*manifest
 	// facts holds the observed state of Kafka clusters, which the operator publishes in ConfigMaps, by the key of their Kafka.
 	facts map[objectKey]facts.Cluster
-	// liveIsComplete is true if the live cluster was read, and none of the required kinds was unavailable.
+	// liveIsComplete is true if the Kubernetes cluster was read, and none of the required kinds was unavailable.
 	liveIsComplete bool
-	// checksStoredObjects is true if the command validates the objects that are stored in the live cluster, instead of files.
+	// checksStoredObjects is true if the command validates the objects that are stored in the Kubernetes cluster, instead of files.
 	checksStoredObjects bool
 	// unreadablePools are the node pools whose content is unknown, by namespace.
 	unreadablePools map[string][]*manifest
 	// rebalanceTemplates are the KafkaRebalance templates, by namespace.
 	rebalanceTemplates map[string][]*manifest
-	// kafka is nil unless topics are compared with a running cluster.
+	// kafka is nil unless topics are compared with a running Kafka cluster (--bootstrap-server).
 	kafka    *liveKafka
 	policies policyChecker
 }
 
 // newObjectSet builds the set in which related objects are looked up. manifestsToCheck are all manifests that are validated.
-// findableManifests are those that a lookup may return, which excludes test assertions, for example. A lookup searches outward
-// from the file of the manifest that it serves, so the files of both lists are added to the directory tree.
+// findableManifests are those that a lookup may return, which excludes, for example, the expected states in tests of the tools
+// kuttl and Chainsaw. A lookup searches outward from the file of the manifest that it serves, so the files of both lists are
+// added to the directory tree.
 func newObjectSet(manifestsToCheck, findableManifests []*manifest, live liveContent) *objectSet {
 	s := &objectSet{
 		byKey: map[objectKey][]*manifest{}, pathTree: newPathTree(findableManifests, func(m *manifest) string { return m.file }),
@@ -272,7 +276,7 @@ func newObjectSet(manifestsToCheck, findableManifests []*manifest, live liveCont
 		unreadablePools:  map[string][]*manifest{}, rebalanceTemplates: map[string][]*manifest{},
 	}
 	for _, m := range manifestsToCheck {
-		s.pathTree.nodeAt(m.file)
+		s.pathTree.getOrAddNode(m.file)
 	}
 	for _, m := range findableManifests {
 		s.add(m)
@@ -294,7 +298,7 @@ func (s *objectSet) add(m *manifest) {
 	}
 	others := s.byKey[m.objectKey]
 	if n := len(others); n > 0 {
-		m.writingMistakes = append(m.writingMistakes, warnIfDefinedTwice(others[n-1], m)...)
+		m.loadFindings = append(m.loadFindings, warnIfDefinedTwice(others[n-1], m)...)
 	}
 	if n := len(others); n < 2 || others[n-2].file != m.file {
 		s.byKey[m.objectKey] = append(others, m)

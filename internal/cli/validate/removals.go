@@ -15,7 +15,9 @@ import (
 )
 
 // With --old, the command compares two revisions of the files. This file finds the Kafkas, node pools and topics whose manifests
-// the change removes or moves, because Argo CD or Flux may then prune (delete) the resources along with their records.
+// the change removes or moves, because Argo CD or Flux may then prune (delete) the resources along with their records. An
+// environment is a set of files that are applied together, such as overlays/dev or overlays/prod. It is guessed from the names of
+// files and folders, and from objects that are defined twice (see environments.go).
 
 // revision holds either the old files, from --old, or the new files, together with their parsed contents. paths[i] is the path
 // under which files[i] is compared. For an old file, that is the path that it has, or would have, among the new files.
@@ -43,19 +45,20 @@ func newRevisions(oldFiles []File, olds []fileContent, files []File, contents []
 // removal is an old manifest, together with the way in which the change removes or moves it.
 type removal struct {
 	*manifest
-	// newPath is the path that the manifest's file has, or would have, among the new files.
-	newPath string
-	// droppedBy is set if the manifest still exists, but a kustomization no longer includes it. It is the path of that
+	// originalPath is the path of the manifest's file before the change, written like the paths of the new files: topics/a.yaml,
+	// not .old/topics/a.yaml. The file may not exist anymore.
+	originalPath string
+	// droppedByKustomization is set if the manifest still exists, but a kustomization no longer includes it. It is the path of that
 	// kustomization.
-	droppedBy string
+	droppedByKustomization string
 	// movedTo is the folder that now contains the resource, if it has moved.
 	movedTo string
 }
 
 // describe says what happened to the manifest, in words that follow "the manifest" in a message.
 func (r removal) describe() string {
-	if r.droppedBy != "" {
-		return "is no longer included by " + r.droppedBy
+	if r.droppedByKustomization != "" {
+		return "is no longer included by " + r.droppedByKustomization
 	}
 	return "is removed"
 }
@@ -72,8 +75,8 @@ type removalChecker struct {
 	// oldManifests are all old manifests that define a resource. addedKafkasAndPools are new in their file.
 	oldManifests        []removal
 	addedKafkasAndPools []*manifest
-	// cachedNewPools caches the result of newPools.
-	cachedNewPools []*manifest
+	// cachedPoolsInNewFiles caches the result of poolsInNewFiles.
+	cachedPoolsInNewFiles []*manifest
 	// partlyReadFiles has an entry for each new file that could not be read completely, and so may contain unknown objects. The
 	// value is true if that problem is new, and false if the file's old version had it too.
 	partlyReadFiles map[string]bool
@@ -84,8 +87,8 @@ type removalChecker struct {
 	possiblyRemoved                  map[string][]string
 }
 
-// holdsRecords reports whether deleting the resource can delete records.
-func (m *manifest) holdsRecords() bool {
+// isKafkaPoolOrTopic reports whether the manifest is a Kafka, KafkaNodePool or KafkaTopic. Deleting these can delete records.
+func (m *manifest) isKafkaPoolOrTopic() bool {
 	return m.kind == apiv1.KindKafkaTopic || m.kind == apiv1.KindKafka || m.kind == apiv1.KindKafkaNodePool
 }
 
@@ -114,14 +117,14 @@ func findRemovals(old, current revision) *removalChecker {
 			// In a folder with a kustomization, a manifest that no kustomization includes was never deployed.
 			neverDeployed := old.index.kustomizations[filepath.ToSlash(filepath.Dir(old.paths[i]))] != nil &&
 				len(before.kustomizationsOf[m]) == 0
-			if m.holdsRecords() && m.definesObject() && !neverDeployed {
-				r.classify(removal{manifest: m, newPath: old.paths[i]}, old.files[i], before, after)
+			if m.isKafkaPoolOrTopic() && m.definesObject() && !neverDeployed {
+				r.classify(removal{manifest: m, originalPath: old.paths[i]}, old.files[i], before, after)
 			}
 		}
 	}
 	for _, c := range current.contents {
 		for _, m := range c.manifests {
-			if m.kind != apiv1.KindKafkaTopic && m.holdsRecords() && m.object != nil && !m.gaps.isPatch && !r.existedBefore(m) {
+			if m.kind != apiv1.KindKafkaTopic && m.isKafkaPoolOrTopic() && m.object != nil && !m.incomplete.isPatch && !r.existedBefore(m) {
 				r.addedKafkasAndPools = append(r.addedKafkasAndPools, m)
 			}
 		}
@@ -135,10 +138,10 @@ func (r *removalChecker) classify(old removal, file File, before, after inclusio
 	if old.object != nil {
 		r.oldManifests = append(r.oldManifests, old)
 	}
-	successor := r.successorOf(old.manifest, old.newPath)
+	successor := r.successorOf(old.manifest, old.originalPath)
 	switch {
 	case successor == nil &&
-		(old.object == nil || file.OutOfScope || r.mayBeInPartlyReadFile(old.newPath) || r.hasCopy(old.manifest, old.newPath)):
+		(old.object == nil || file.OutOfScope || r.mayBeInPartlyReadFile(old.originalPath) || r.hasCopy(old.manifest, old.originalPath)):
 		r.possiblyRemoved[old.kind] = append(r.possiblyRemoved[old.kind], old.name)
 	case successor == nil:
 		r.removedManifests = append(r.removedManifests, old)
@@ -150,17 +153,17 @@ func (r *removalChecker) classify(old removal, file File, before, after inclusio
 
 // classifyRemaining finds out whether a manifest that still exists has left the folder or the kustomization that deploys it.
 func (r *removalChecker) classifyRemaining(old removal, successor *manifest, before, after inclusions) {
-	from, to := filepath.Dir(old.newPath), filepath.Dir(successor.file)
+	from, to := filepath.Dir(old.originalPath), filepath.Dir(successor.file)
 	droppingFolder := before.droppedFrom(old.manifest, after)
 	newRoots := slices.DeleteFunc(after.rootsOf(successor),
 		func(root string) bool { return slices.Contains(before.kustomizationsOf[old.manifest], root) })
 	switch {
 	case droppingFolder != "" && len(newRoots) > 0 &&
 		r.inSameEnvironment(filepath.FromSlash(droppingFolder), filepath.FromSlash(newRoots[0])):
-		old.droppedBy, old.movedTo = before.kustomizationFile(droppingFolder), filepath.FromSlash(newRoots[0])
+		old.droppedByKustomization, old.movedTo = before.kustomizationFile(droppingFolder), filepath.FromSlash(newRoots[0])
 		r.movedManifests = append(r.movedManifests, old)
 	case droppingFolder != "":
-		old.droppedBy = before.kustomizationFile(droppingFolder)
+		old.droppedByKustomization = before.kustomizationFile(droppingFolder)
 		r.removedManifests = append(r.removedManifests, old)
 	case from == to || successor.file == Stdin:
 	case !slices.ContainsFunc(before.rootsOf(old.manifest),
@@ -180,7 +183,7 @@ func (r *removalChecker) indexNewFiles(current revision) {
 		all = append(all, c.manifests...)
 	}
 	for _, m := range all {
-		if !m.holdsRecords() || m.gaps.isPatch || m.gaps.isAssertion {
+		if !m.isKafkaPoolOrTopic() || m.incomplete.isPatch || m.incomplete.isTestAssertion {
 			continue
 		}
 		r.byName[m.kindAndName()] = append(r.byName[m.kindAndName()], m)
@@ -197,19 +200,19 @@ func (c fileContent) mayDefineUnknownObjects() bool {
 	return c.readFailed || len(c.uncheckedTemplates) > 0 ||
 		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
 		slices.ContainsFunc(c.manifests, func(m *manifest) bool {
-			return validation.NewObject(m.kind) == nil || m.holdsRecords() && (m.name == "" || m.gaps.hasPlaceholderAt("metadata.name"))
+			return validation.NewObject(m.kind) == nil || m.isKafkaPoolOrTopic() && (m.name == "" || m.incomplete.hasPlaceholderAt("metadata.name"))
 		})
 }
 
 // definesObject reports whether applying a manifest is certain to create a resource with the name and the annotations as written.
 // That is not so for patches, templates, invalid names, and placeholders in these fields.
 func (m *manifest) definesObject() bool {
-	hasInvalidName := slices.ContainsFunc(m.writingMistakes,
-		func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
-	return !hasInvalidName && !m.isPartial() && !m.doc.isTemplate &&
-		!slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
+	hasInvalidName := slices.ContainsFunc(m.loadFindings,
+		func(f rule.Finding) bool { return f.Rule == ruleInvalidMetadata && f.Path.String() == "metadata.name" })
+	return !hasInvalidName && !m.mayLackFields() && !m.doc.isTemplate &&
+		!slices.ContainsFunc(m.incomplete.placeholders, func(p placeholder) bool {
 			return p.path == "metadata.name" || p.path == "spec.topicName" ||
-				m.gaps.decisiveValueUnknown && isFieldWithin(p.path, "metadata.annotations")
+				m.incomplete.crossFieldChecksUnreliable && isFieldWithin(p.path, "metadata.annotations")
 		})
 }
 
@@ -226,14 +229,15 @@ func (r *removalChecker) successorOf(old *manifest, path string) (found *manifes
 
 // mayHaveMovedFrom reports whether manifest m may have been moved from the file at path. Within one environment, that is always
 // possible. Across environments, it is possible only if the environment may have been renamed: the environment of m did not
-// define the resource before, and the two paths do not name different stages, such as dev and prod.
+// define the resource before, and the two paths do not contain different well-known stage names, such as dev and prod. For
+// example, overlays/eu may have become overlays/europe, but overlays/dev has not become overlays/prod.
 func (r *removalChecker) mayHaveMovedFrom(path string, m *manifest) bool {
-	from, to := r.pathTree.nodeAt(path), r.pathTree.nodeAt(m.file)
-	fromBranch, toBranch := divergence(from, to)
+	from, to := r.pathTree.getOrAddNode(path), r.pathTree.getOrAddNode(m.file)
+	fromSubtree, toSubtree := divergingAncestors(from, to)
 	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.kindAndName()],
 		func(other string) bool { return r.inSameEnvironment(other, m.file) })
 	return !from.inOtherEnvironment(to) ||
-		!hasOwnPredecessor && !areDifferentStages(from.stagesUpTo(fromBranch), to.stagesUpTo(toBranch))
+		!hasOwnPredecessor && !areDifferentStages(from.stagesUpTo(fromSubtree), to.stagesUpTo(toSubtree))
 }
 
 // hasCopy reports whether another file also defines the resource, and does not clearly belong to another environment.
@@ -250,13 +254,15 @@ func (r *removalChecker) existedBefore(m *manifest) bool {
 
 // inSameEnvironment reports whether the files at two paths belong to the same environment, and so are applied together.
 func (r *removalChecker) inSameEnvironment(a, b string) bool {
-	return !r.pathTree.nodeAt(a).inOtherEnvironment(r.pathTree.nodeAt(b))
+	return !r.pathTree.getOrAddNode(a).inOtherEnvironment(r.pathTree.getOrAddNode(b))
 }
 
 // mayShareNamespace reports whether two manifests may be in the same namespace. A missing namespace or a placeholder matches any
 // namespace.
 func mayShareNamespace(a, b *manifest) bool {
-	isUnspecified := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
+	isUnspecified := func(m *manifest) bool {
+		return m.namespace == "" || m.incomplete.hasPlaceholderAt("metadata.namespace")
+	}
 	return a.namespace == b.namespace || isUnspecified(a) || isUnspecified(b)
 }
 
@@ -297,7 +303,7 @@ func (r *removalChecker) messages(s *objectSet, req Request) []Message {
 func (r removal) messages(found []rule.Finding) []Message {
 	messages := r.manifest.messages(found)
 	for i := range messages {
-		messages[i].removedFrom = cmp.Or(r.droppedBy, r.newPath)
+		messages[i].removedFrom = cmp.Or(r.droppedByKustomization, r.originalPath)
 	}
 	return messages
 }

@@ -37,7 +37,7 @@ func (m *manifest) kafkaName() string {
 // to. It considers only files in the same environment as the file at path.
 func (r *removalChecker) oldCluster(m *manifest, path string) (related rule.Related) {
 	for _, old := range r.oldManifests {
-		if old.kafkaName() != m.kafkaName() || !mayShareNamespace(old.manifest, m) || !r.inSameEnvironment(old.newPath, path) {
+		if old.kafkaName() != m.kafkaName() || !mayShareNamespace(old.manifest, m) || !r.inSameEnvironment(old.originalPath, path) {
 			continue
 		}
 		switch o := old.object.(type) {
@@ -58,7 +58,7 @@ func (r *removalChecker) oldCluster(m *manifest, path string) (related rule.Rela
 // the same kind has taken the removed manifest's place in its file, the words name that replacement.
 func (r *removalChecker) describeRemovalOrRename(removed removal) string {
 	for _, m := range r.addedKafkasAndPools {
-		if m.kind == removed.kind && m.name != removed.name && m.file == removed.newPath && removed.droppedBy == "" {
+		if m.kind == removed.kind && m.name != removed.name && m.file == removed.originalPath && removed.droppedByKustomization == "" {
 			return "is replaced by " + m.name + ", which starts with empty disks"
 		}
 	}
@@ -66,7 +66,7 @@ func (r *removalChecker) describeRemovalOrRename(removed removal) string {
 }
 
 func (r *removalChecker) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
-	related := r.oldCluster(removed.manifest, removed.newPath)
+	related := r.oldCluster(removed.manifest, removed.originalPath)
 	if refusals := removed.deletionRefusals(related); len(refusals) > 0 {
 		return refusals
 	}
@@ -85,7 +85,7 @@ func (r *removalChecker) checkPool(removed removal, pool *apiv1.KafkaNodePool) [
 	if replicas, known := nodepool.DesiredReplicas(pool); known && replicas == 0 {
 		return nil
 	}
-	kafka := r.oldCluster(removed.manifest, removed.newPath).Kafka
+	kafka := r.oldCluster(removed.manifest, removed.originalPath).Kafka
 	if protection.Protected(kafka) {
 		if refusals := removed.deletionRefusals(rule.Related{Kafka: kafka}); len(refusals) > 0 {
 			return refusals
@@ -131,7 +131,7 @@ func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 // whole cluster has its own warning.
 func (r *removalChecker) warnAboutChangedControllers() (messages []Message) {
 	reportedTexts := map[string]bool{}
-	for _, m := range r.newPools() {
+	for _, m := range r.poolsInNewFiles() {
 		pool := m.object.(*apiv1.KafkaNodePool)
 		old := r.oldCluster(m, m.file)
 		if old.Kafka != nil && old.Kafka.Status.ClusterID != "" {
@@ -141,7 +141,7 @@ func (r *removalChecker) warnAboutChangedControllers() (messages []Message) {
 		for i := range old.Pools {
 			countControllers(before, &old.Pools[i])
 		}
-		for _, other := range r.newPools() {
+		for _, other := range r.poolsInNewFiles() {
 			if other.kafkaName() == m.kafkaName() && mayShareNamespace(other, m) && r.inSameEnvironment(other.file, m.file) {
 				countControllers(after, other.object.(*apiv1.KafkaNodePool))
 			}
@@ -156,21 +156,21 @@ func (r *removalChecker) warnAboutChangedControllers() (messages []Message) {
 	return messages
 }
 
-// newPools returns the node pools in the new files whose roles and replicas are certain, and so depend on no placeholder or
+// poolsInNewFiles returns the node pools in the new files whose roles and replicas are certain, and so depend on no placeholder or
 // patch.
-func (r *removalChecker) newPools() []*manifest {
-	if r.cachedNewPools == nil {
-		r.cachedNewPools = []*manifest{}
+func (r *removalChecker) poolsInNewFiles() []*manifest {
+	if r.cachedPoolsInNewFiles == nil {
+		r.cachedPoolsInNewFiles = []*manifest{}
 		for _, m := range slices.Concat(slices.Collect(maps.Values(r.byName))...) {
-			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.gaps.decisiveValueUnknown &&
-				!m.gaps.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
-				r.cachedNewPools = append(r.cachedNewPools, m)
+			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.incomplete.crossFieldChecksUnreliable &&
+				!m.incomplete.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
+				r.cachedPoolsInNewFiles = append(r.cachedPoolsInNewFiles, m)
 			}
 		}
-		slices.SortFunc(r.cachedNewPools,
+		slices.SortFunc(r.cachedPoolsInNewFiles,
 			func(a, b *manifest) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.line(), b.line())) })
 	}
-	return r.cachedNewPools
+	return r.cachedPoolsInNewFiles
 }
 
 func countControllers(counts map[string]int64, pool *apiv1.KafkaNodePool) {

@@ -20,6 +20,7 @@ const ruleTopicRemoved = "topic-removed"
 // resource. The result is a refusal if the admission webhook would refuse that deletion, a warning if it would delete the topic
 // in Kafka, and empty if the topic is safe.
 func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *objectSet, req Request) []rule.Finding {
+	// With strimzi.io/managed: "false" in lowercase, both Sluice and Strimzi leave the topic alone.
 	if !effective.MayBeManaged(t) {
 		return nil
 	}
@@ -28,10 +29,11 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 		return refusals
 	}
 	whatHappened, advice := removed.describe(), ""
+	// Look for other KafkaTopics whose manifests ask for the same topic name (EffectiveName).
 	for _, other := range r.byTopic[t.EffectiveName()] {
 		switch {
 		case other.name == t.Name, other.clusterName() != removed.clusterName() || !mayShareNamespace(removed.manifest, other) ||
-			!r.inSameEnvironment(removed.newPath, other.file):
+			!r.inSameEnvironment(removed.originalPath, other.file):
 		case r.existedBefore(other) && related.TopicOperator() == effective.Sluice:
 			return nil // another KafkaTopic already names this topic, so Sluice does not delete the topic
 		case r.existedBefore(other):
@@ -43,10 +45,12 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 				apiv1.AnnotationManaged)
 		}
 	}
+	// ClaimedName is the topic that a resource already manages (status.topicName), or else EffectiveName.
 	hasProtectedDuplicate := slices.ContainsFunc(related.Topics,
 		func(o apiv1.KafkaTopic) bool { return o.Protected() && o.ClaimedName() == t.ClaimedName() })
-	// Decide whether the topic survives the deletion of its resource, which depends on the operator that manages it. The empty
-	// case is the normal one: nothing keeps the topic, so the warning needs no further explanation.
+	// Decide whether the topic survives the deletion of its resource, which depends on the operator that manages it. Normally
+	// nothing keeps the topic, and the warning needs no further explanation. That is the second case, which has no body. Managed
+	// is false for any capitalization of "false", which Sluice accepts but Strimzi does not.
 	switch operator := related.TopicOperator(); {
 	case !t.Managed() && operator != effective.Sluice:
 		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
@@ -66,8 +70,8 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 
 // findRelated finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
 func (r removal) findRelated(t *apiv1.KafkaTopic, s *objectSet, req Request) rule.Related {
-	s.pathTree.nodeAt(r.newPath)
-	l := &relatedLookup{set: s, subject: &manifest{objectKey: r.objectKey, file: r.newPath}, externalClusters: req.ExternalClusters}
+	s.pathTree.getOrAddNode(r.originalPath) // the lookup starts from this path, which may have no file anymore
+	l := &relatedLookup{set: s, subject: &manifest{objectKey: r.objectKey, file: r.originalPath}, externalClusters: req.ExternalClusters}
 	related := rule.Related{External: slices.Contains(req.ExternalClusters, r.clusterName()), Topics: l.similarTopics(t)}
 	related.Kafka, _ = l.Kafka(context.Background(), r.namespace, r.clusterName())
 	return related

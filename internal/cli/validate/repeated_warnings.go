@@ -11,8 +11,8 @@ import (
 // so this rule can cause most of a repository's warnings.
 const ruleEphemeral = "pool-storage-ephemeral"
 
-// mergeEphemeralWarnings merges all warnings of ruleEphemeral into the first one, to keep the text output short.
-func mergeEphemeralWarnings(messages []Message) []Message {
+// mergeEphemeralStorageWarnings merges all warnings of ruleEphemeral into the first one, to keep the text output short.
+func mergeEphemeralStorageWarnings(messages []Message) []Message {
 	isEphemeralWarning := func(m Message) bool { return m.Rule == ruleEphemeral && m.Severity == Warning }
 	first := slices.IndexFunc(messages, isEphemeralWarning)
 	if first < 0 {

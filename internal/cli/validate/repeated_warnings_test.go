@@ -36,7 +36,7 @@ func TestEphemeralStorageWarningsAreMergedOnlyInTheTextFormat(t *testing.T) {
 	}
 }
 
-func TestMergedEphemeralStorageWarningListsPoolsByNameIfTheyHaveNoFile(t *testing.T) {
+func TestEphemeralStorageWarningIdentifiesStoredPoolsByNamespaceAndName(t *testing.T) {
 	t.Parallel()
 	report := &validate.Report{}
 	for _, name := range []string{"a", "b"} {

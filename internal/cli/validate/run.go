@@ -105,7 +105,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnAboutSkippedPolicies(manifests),
 		validateAll(ctx, contents, s, req), removals.messages(s, req))
 	report.Messages = append(report.Messages,
-		slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current, removals))...)
+		slices.Concat(s.policies.suggestExternalClusterFlag(), noteNotCompared(old, current, removals))...)
 	s.kafka.addLossFigures(ctx, report.Messages)
 	if err := interruptionError(ctx); err != nil {
 		return nil, err
@@ -152,8 +152,9 @@ func readAll(ctx context.Context, files []File, req Request, stubTopics bool) ([
 		contents[i], errs[i] = readFile(ctx, files[i], req.Namespace, stubTopics)
 		advanceProgress(req.Progress)
 	})
-	markKustomizeGaps(files, contents)
-	markAssertions(files, contents)
+	markPatchesAndPatchedFields(files, contents)
+	// The Kubernetes test tools kuttl and Chainsaw describe an expected state with manifests that lack most fields.
+	markTestAssertions(files, contents)
 	return contents, errors.Join(errs...)
 }
 
@@ -185,7 +186,7 @@ func validateFile(ctx context.Context, manifests []*manifest, s *objectSet, req 
 	forEachParallel(ctx, len(batches), func(i int) {
 		for j, m := range batches[i] {
 			messages, l := validateOne(m, s, req)
-			if messagesByBatch[i] = append(messagesByBatch[i], messages...); len(l.ambiguousKeys) > 0 && !m.isPartial() {
+			if messagesByBatch[i] = append(messagesByBatch[i], messages...); len(l.ambiguousKeys) > 0 && !m.mayLackFields() {
 				ambiguousLookups[i] = append(ambiguousLookups[i], l)
 			}
 			if j+1 == len(batches[i]) || batches[i][j+1].doc != m.doc {
@@ -238,7 +239,7 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 	schemaFindings := m.schemaFindings(l)
 	if m.object == nil {
 		schemaFindings = slices.DeleteFunc(schemaFindings, m.repeatsWrongTypeFinding)
-		return m.messages(m.certainFindings(slices.Concat(m.writingMistakes, schemaFindings))), l
+		return m.messages(m.dropUnreliableFindings(slices.Concat(m.loadFindings, schemaFindings))), l
 	}
 	if m.oldIsAmbiguous {
 		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
@@ -252,12 +253,13 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(schemaFindings)
 	if m.file != "" {
-		result = allowEmptyConfigs(result).With(checkDeploymentAnnotations(m, object, related))
+		result = allowEmptyConfigs(result).With(checkGitOpsAnnotations(m, object, related))
 	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	} else {
-		s.policies.recordIfRefusedAsExternal(m, object, related, req.Rules, result)
+		// The admission webhook may refuse more topics if their cluster has no Kafka resource, that is, if it is external.
+		s.policies.recheckPoliciesAsExternalCluster(m, object, related, req.Rules, result)
 	}
-	return append(messages, m.messages(m.certainFindings(slices.Concat(m.writingMistakes, result.Refusals, result.Warnings)))...), l
+	return append(messages, m.messages(m.dropUnreliableFindings(slices.Concat(m.loadFindings, result.Refusals, result.Warnings)))...), l
 }

@@ -34,13 +34,15 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, c.manifests, true)
+	const skipOldObjects = true // the objects are checked as new, so they have no previous versions to read
+	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, c.manifests, skipOldObjects)
 	if err != nil {
 		return nil, err
 	}
 	if err := detectMissingCertManager(&req.Rules, req.Cluster, c.manifests); err != nil {
 		return nil, err
 	}
+	// Every stored object is both validated and available as a related object of the others.
 	s := newObjectSet(c.manifests, c.manifests, liveContent{facts: c.facts, isComplete: len(deniedKinds) == 0})
 	s.checksStoredObjects, s.policies.all = true, req.Policies
 	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), checksStoredObjects: true}
@@ -99,11 +101,13 @@ func readStored(ctx context.Context, store Store, namespace string) (c fileConte
 	return c, deniedKinds, err
 }
 
-// withoutNonManagingDuplicates filters the KafkaTopics that t is checked against. Several KafkaTopics may name the same topic in
+// keepOnlyManagerAmongDuplicates filters the KafkaTopics that t is checked against. Several KafkaTopics may name the same topic in
 // Kafka as t, but only one KafkaTopic manages that topic. The function drops all of them except the manager. As a result, each
 // duplicate is reported as conflicting with the manager, but not the other way around. Otherwise the report would advise deleting
 // the managing KafkaTopic too.
-func withoutNonManagingDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
+func keepOnlyManagerAmongDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
+	// A Claim is a KafkaTopic's bid to manage a topic, and ClaimedName is that topic's name in Kafka. The UID of the current
+	// manager is passed as empty, because only the running operator knows it.
 	var contenders []topicplan.Claim
 	for _, o := range append(slices.Clone(others), *t) {
 		if contender, ok := topicplan.ClaimOf(&o, ""); ok && o.ClaimedName() == t.ClaimedName() {

@@ -21,9 +21,9 @@ type Scope struct {
 	Files []File
 }
 
-// templateEndings are the suffixes that turn the name of a manifest into the name of a template, as in topic.yaml.j2. Templates
-// are not validated. The empty suffix stands for the manifest itself.
-var templateEndings = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
+// textTemplateSuffixes are the suffixes that turn the name of a manifest into the name of a template, as in topic.yaml.j2.
+// Templates are not validated. The empty suffix stands for the manifest itself.
+var textTemplateSuffixes = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
 
 // FindSuccessors matches the old files that were found at oldPath, which is one of OldPaths, with the new files. For each old
 // file, it sets Successor to the path that the file has, or would have, in the new version. It sets OutOfScope if the command
@@ -49,7 +49,7 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 			// a whole folder.
 			f.OutOfScope = !isSingleFile
 		case isRead[absolutePath(f.Successor)]:
-		case slices.ContainsFunc(templateEndings, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) }):
+		case slices.ContainsFunc(textTemplateSuffixes, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) }):
 			f.OutOfScope = true
 		case !isSingleFile:
 			f.OutOfScope = !s.wouldRead(f.Successor)
@@ -60,8 +60,9 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 }
 
 // findNewFolder returns the folder that is the new version of an old folder. It may be above, below or next to the folders in
-// Paths, as with -f topics/shop --old .old/topics. The best candidate is the one whose path ends with the most elements of the
-// old folder's path. In a tie, such a namesake within Paths wins, and then the folder with the most files in common.
+// Paths, as with -f topics/shop --old .old/topics. The best candidate shares the longest path suffix with the old folder. In a
+// tie, a candidate wins if it has the old folder's name and is within Paths. After that, the candidate with the most files in
+// common wins.
 func (s Scope) findNewFolder(oldFolder string, olds []File) (best string) {
 	var bestRank []int
 	for _, candidate := range s.candidateFolders(oldFolder) {
@@ -71,11 +72,11 @@ func (s Scope) findNewFolder(oldFolder string, olds []File) (best string) {
 				commonFiles++
 			}
 		}
-		suffixLength, namesakeInPaths := commonSuffixLength(absolutePath(candidate), absolutePath(oldFolder)), 0
+		suffixLength, sameNameWithinPaths := commonSuffixLength(absolutePath(candidate), absolutePath(oldFolder)), 0
 		if suffixLength > 0 && slices.ContainsFunc(s.Paths, func(path string) bool { return Within(candidate, path) }) {
-			namesakeInPaths = 1
+			sameNameWithinPaths = 1
 		}
-		if rank := []int{suffixLength, namesakeInPaths, commonFiles}; slices.Compare(rank, bestRank) > 0 {
+		if rank := []int{suffixLength, sameNameWithinPaths, commonFiles}; slices.Compare(rank, bestRank) > 0 {
 			best, bestRank = candidate, rank
 		}
 	}
@@ -126,7 +127,8 @@ func (s Scope) wouldRead(file string) bool {
 			return false
 		}
 		for at := name; at != "."; at = filepath.Dir(at) {
-			if s.Exclude.matches(at != name, filepath.ToSlash(at), filepath.ToSlash(filepath.Join(folder, at))) {
+			isParentFolder := at != name
+			if s.Exclude.matches(isParentFolder, filepath.ToSlash(at), filepath.ToSlash(filepath.Join(folder, at))) {
 				return false
 			}
 		}

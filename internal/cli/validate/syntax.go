@@ -21,11 +21,12 @@ type document struct {
 	line int // the line of the file on which text begins, counted from 1
 	text []byte
 
-	// isTemplate is true if the document was a template, such as a Helm template. text is then what remains after withoutTemplate
-	// has removed the template syntax. isPartial is true if fields were dropped in the process, such as conditional ones.
-	isTemplate, isPartial bool
-	// isSimple is true if the text is plain enough for simpleYAMLToJSON, the fast path for converting YAML to JSON.
-	isSimple bool
+	// isTemplate is true if the document was a template, such as a Helm template. text is then what remains when the template
+	// syntax is removed (see stripTemplateSyntax). lostTemplateFields is true if fields were dropped in the process, such as
+	// conditional ones.
+	isTemplate, lostTemplateFields bool
+	// usedFastYAMLParser is true if the text is plain enough for simpleYAMLToJSON, the fast path for converting YAML to JSON.
+	usedFastYAMLParser bool
 
 	// tree is the YAML tree, which is parsed on demand, and only to find line numbers.
 	tree *parseResult
@@ -109,7 +110,7 @@ func (d *document) toJSON() (asJSON []byte, hasDuplicateKey bool, err error) {
 		return d.text, false, nil
 	}
 	if asJSON = simpleYAMLToJSON(d.text); asJSON != nil {
-		d.isSimple = true
+		d.usedFastYAMLParser = true
 		return asJSON, false, nil
 	}
 	if err = checkAliases(d.text); err != nil {

@@ -16,10 +16,11 @@ var (
 	quteExpression = regexp.MustCompile(`[${]?\{[A-Za-z_][\w.]*(\(| \?: | or |:\w)[^{}\n]*\}`)
 )
 
-// markSections replaces each section tag in a template with a mark. A mark is a control character, such as markOpen or markEnd,
-// by which withoutTemplate later finds the conditional lines. markSections keeps the line breaks within a tag, so that line
-// numbers do not change. If the text has section tags, its Qute expressions are also turned into placeholders.
-func markSections(text string) string {
+// replaceSectionTags replaces each section tag in a template with a mark. A mark is a control character, such as blockStartMark
+// or blockEndMark, by which stripTemplateSyntax later finds the conditional lines. replaceSectionTags keeps the line breaks
+// within a tag, so that line numbers do not change. If the text has section tags, its Qute expressions are also turned into
+// placeholders.
+func replaceSectionTags(text string) string {
 	marked := sectionTag.ReplaceAllStringFunc(text, func(tag string) string {
 		// These are not section tags: ${#list} is the length of a shell variable, and {#note#} is a Jinja comment.
 		if tag[0] == '$' || strings.HasSuffix(tag, "#}") {
@@ -41,16 +42,18 @@ func markSections(text string) string {
 // markOfSection returns the mark for a tag, which is passed without its braces. Users can define their own sections, so any
 // unknown name is assumed to open a section.
 func markOfSection(tag string) string {
-	name, hasNoEnd := wordPattern.FindString(tag), strings.HasSuffix(tag, "/")
+	// A self-closing tag has no end tag. Apart from let and set, which print nothing, it may insert fields, as {#include a /}
+	// does.
+	name, isSelfClosing := wordPattern.FindString(tag), strings.HasSuffix(tag, "/")
 	switch {
 	case tag[0] == '/':
-		return markEnd
-	case tag[0] == '!' || tag[0] == '@' || hasNoEnd && (name == "let" || name == "set"):
+		return blockEndMark
+	case tag[0] == '!' || tag[0] == '@' || isSelfClosing && (name == "let" || name == "set"):
 		return ""
-	case hasNoEnd:
-		return markFields
+	case isSelfClosing:
+		return insertedFieldsMark
 	case slices.Contains([]string{"else", "is", "case"}, name):
-		return markElse
+		return elseMark
 	}
-	return markOpen
+	return blockStartMark
 }

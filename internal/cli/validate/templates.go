@@ -12,12 +12,12 @@ import (
 
 // A template action is a piece of template syntax, such as {{ if .Values.a }}. Actions that do not produce a single value are
 // replaced by these control characters, called marks. The first three stand for the start, the else branch and the end of a
-// block. markFields stands for an action that inserts several fields, such as {{ toYaml .Values.config }}.
+// block. insertedFieldsMark stands for an action that inserts several fields, such as {{ toYaml .Values.config }}.
 const (
-	markOpen   = "\x01"
-	markElse   = "\x02"
-	markEnd    = "\x03"
-	markFields = "\x04"
+	blockStartMark     = "\x01"
+	elseMark           = "\x02"
+	blockEndMark       = "\x03"
+	insertedFieldsMark = "\x04"
 )
 
 // closingDelimiters maps the opening delimiter of a template action to its closing delimiter, for Helm and Go, OpenShift, Jinja,
@@ -36,21 +36,23 @@ var (
 )
 
 var marksByKeyword = map[string]string{
-	"if": markOpen, "range": markOpen, "with": markOpen, "define": markOpen, "block": markOpen, "for": markOpen, "macro": markOpen, "unless": markOpen,
-	"else": markElse, "elif": markElse, "elsif": markElse,
-	"end": markEnd, "endif": markEnd, "endfor": markEnd, "endmacro": markEnd, "endblock": markEnd, "endwith": markEnd,
+	"if": blockStartMark, "range": blockStartMark, "with": blockStartMark, "define": blockStartMark, "block": blockStartMark, "for": blockStartMark, "macro": blockStartMark, "unless": blockStartMark,
+	"else": elseMark, "elif": elseMark, "elsif": elseMark,
+	"end": blockEndMark, "endif": blockEndMark, "endfor": blockEndMark, "endmacro": blockEndMark, "endblock": blockEndMark, "endwith": blockEndMark,
 }
 
-// mayHaveActionsInComments reports whether a document may have template actions that YAML reads as comments, such as those of ytt.
-func mayHaveActionsInComments(text []byte) bool {
+// mayHaveTemplateSyntaxInComments reports whether a document may have template actions that YAML reads as comments, such as those
+// of ytt.
+func mayHaveTemplateSyntaxInComments(text []byte) bool {
 	return bytes.Contains(text, []byte("#@")) || bytes.Contains(text, []byte("#{"))
 }
 
-// withoutTemplate returns the part of a template that does not depend on its values, with unchanged line numbers. It returns nil
-// if the document is not a template. An action that produces a value becomes a placeholder. Lines that depend on a condition or a
-// loop inside the object are dropped, and the result is then partial.
-func (d *document) withoutTemplate() *document {
-	text := replacePlaceholders(markActions(markSections(string(d.text))), asPlaceholder)
+// stripTemplateSyntax returns the part of a template that does not depend on its values, with unchanged line numbers. It returns
+// nil if the document is not a template. An action that produces a value becomes a placeholder. Lines that depend on a condition
+// or a loop inside the object are dropped, and the result is then partial.
+func (d *document) stripTemplateSyntax() *document {
+	// Section tags are the conditions and loops of Qute, Handlebars and Mustache, such as {#if a}.
+	text := replacePlaceholders(replaceActions(replaceSectionTags(string(d.text))), asPlaceholder)
 	if text == string(d.text) {
 		return nil
 	}
@@ -61,9 +63,9 @@ func (d *document) withoutTemplate() *document {
 	branches, enclosesObject := extractBranches(lines)
 	droppedIndent := math.MaxInt // the indentation of the block that is being dropped
 	for i, line := range lines {
-		content := strings.TrimLeft(strings.ReplaceAll(line, markFields, ""), " ")
+		content := strings.TrimLeft(strings.ReplaceAll(line, insertedFieldsMark, ""), " ")
 		indent := len(line) - len(strings.TrimLeft(line, " "))
-		lines[i], partial = strings.ReplaceAll(line, markFields, ""), partial || strings.Contains(line, markFields)
+		lines[i], partial = strings.ReplaceAll(line, insertedFieldsMark, ""), partial || strings.Contains(line, insertedFieldsMark)
 		switch {
 		case strings.TrimSpace(content) == "" || content[0] == '#':
 			lines[i] = ""
@@ -75,11 +77,11 @@ func (d *document) withoutTemplate() *document {
 			droppedIndent = math.MaxInt
 		}
 	}
-	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), isTemplate: true, isPartial: partial}
+	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), isTemplate: true, lostTemplateFields: partial}
 }
 
-// markActions replaces each template action with a mark or a placeholder. It keeps the line breaks within an action.
-func markActions(text string) string {
+// replaceActions replaces each template action with a mark or a placeholder. It keeps the line breaks within an action.
+func replaceActions(text string) string {
 	var b strings.Builder
 	for {
 		at := openingDelimiter.FindStringIndex(text)
@@ -107,7 +109,7 @@ func replacementForAction(delimiter, action string) string {
 	case mark != "" && delimiter != "#@":
 		return mark
 	case multiFieldAction.MatchString(action):
-		return markFields
+		return insertedFieldsMark
 	}
 	return asPlaceholder(action)
 }
@@ -129,7 +131,7 @@ func asPlaceholder(text string) string {
 // enclosesObject is true for the branches that enclose the whole object, like an if around the entire manifest. Lines in those
 // branches are not optional parts of the object.
 func extractBranches(lines []string) (branches []int, enclosesObject map[int]bool) {
-	const branchMarks, unclear = markOpen + markElse + markEnd, -1
+	const branchMarks, unclear = blockStartMark + elseMark + blockEndMark, -1
 	var stack branchStack
 	branches = make([]int, len(lines))
 	for i, line := range lines {
@@ -173,10 +175,10 @@ type branchStack struct {
 func (s *branchStack) applyMarks(line string) {
 	for _, r := range line {
 		mark := string(r)
-		if (mark == markElse || mark == markEnd) && len(s.open) > 0 {
+		if (mark == elseMark || mark == blockEndMark) && len(s.open) > 0 {
 			s.open = s.open[:len(s.open)-1]
 		}
-		if mark == markElse || mark == markOpen {
+		if mark == elseMark || mark == blockStartMark {
 			s.count++
 			s.open = append(s.open, s.count)
 		}

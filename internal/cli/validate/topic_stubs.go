@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
-// stub holds what is needed to restore a complete KafkaTopic after reduceToStub has cut it down to a few fields to save memory.
-type stub struct {
+// restoreInfo holds what is needed to restore a complete KafkaTopic after reduceToStub has cut it down to a stub, which has only
+// a few fields, to save memory.
+type restoreInfo struct {
 	// raw is the complete object in JSON. It is nil if the document's YAML is so plain that simpleYAMLToJSON can quickly convert
 	// it again.
 	raw []byte
@@ -31,7 +32,7 @@ type sharedLabels map[string]map[string]string
 func (m *manifest) reduceToStub(stubTopics bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
 	if !ok || !stubTopics {
-		m.stub.raw = nil
+		m.restoreInfo.raw = nil
 		return
 	}
 	cluster := t.Labels[apiv1.LabelCluster]
@@ -54,29 +55,29 @@ func (m *manifest) reduceToStub(stubTopics bool, labels sharedLabels) {
 		reducedTopic.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	}
 	m.object, m.kind = reducedTopic, apiv1.KindKafkaTopic
-	m.stub.isReduced, m.stub.mayViolateSchema, m.schemaCheck.object = true, m.schemaCheck.object != nil, nil
+	m.restoreInfo.isReduced, m.restoreInfo.mayViolateSchema, m.schemaCheck.object = true, m.schemaCheck.object != nil, nil
 }
 
 // restoreObject returns the complete object, and decodes it again if only a stub was kept. If the object may violate the schema,
 // restoreObject also sets m.schemaCheck.object, which stays in memory until releaseRestoredObject is called.
 func (m *manifest) restoreObject() metav1.Object {
-	if !m.stub.isReduced {
+	if !m.restoreInfo.isReduced {
 		return m.object
 	}
-	if m.stub.mayViolateSchema {
+	if m.restoreInfo.mayViolateSchema {
 		m.schemaCheck.object = &unstructured.Unstructured{}
-		_ = utiljson.Unmarshal(m.stubJSON(), &m.schemaCheck.object.Object)
+		_ = utiljson.Unmarshal(m.fullTopicJSON(), &m.schemaCheck.object.Object)
 	}
-	return m.completeTopic()
+	return m.decodeFullTopic()
 }
 
-// completeTopic returns the complete KafkaTopic. It does not modify the manifest, so the checks of other objects can call it.
-func (m *manifest) completeTopic() *apiv1.KafkaTopic {
-	if !m.stub.isReduced {
+// decodeFullTopic returns the complete KafkaTopic. It does not modify the manifest, so the checks of other objects can call it.
+func (m *manifest) decodeFullTopic() *apiv1.KafkaTopic {
+	if !m.restoreInfo.isReduced {
 		return m.object.(*apiv1.KafkaTopic)
 	}
 	t := &apiv1.KafkaTopic{}
-	_ = decode.Object(m.stubJSON(), t) // the same JSON was decoded successfully before
+	_ = decode.Object(m.fullTopicJSON(), t) // the same JSON was decoded successfully before
 	t.Namespace = m.namespace
 	if m.old != nil {
 		copyStatus(t, m.old)
@@ -84,16 +85,16 @@ func (m *manifest) completeTopic() *apiv1.KafkaTopic {
 	return t
 }
 
-func (m *manifest) stubJSON() []byte {
-	if m.stub.raw != nil {
-		return m.stub.raw
+func (m *manifest) fullTopicJSON() []byte {
+	if m.restoreInfo.raw != nil {
+		return m.restoreInfo.raw
 	}
 	return simpleYAMLToJSON(m.doc.text)
 }
 
 // releaseRestoredObject frees the memory that restoreObject has allocated for the schema check.
 func (m *manifest) releaseRestoredObject() {
-	if m.stub.isReduced {
+	if m.restoreInfo.isReduced {
 		m.schemaCheck.object = nil
 	}
 }

@@ -62,8 +62,8 @@ func (m *manifest) usesSluiceCRDs(l *relatedLookup) bool {
 		kafka.Annotations = m.schemaCheck.object.GetAnnotations()
 		return kafka.HandedOver()
 	case apiv1.KindKafkaTopic, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance:
-		// Use a separate lookup, because l records each Kafka with several possible definitions, and that would cause a note in
-		// the report. The lookup never fails.
+		// Use a separate lookup, because l would add a note to the report if several files define the Kafka. The lookup never
+		// fails.
 		kafka, _ := (&relatedLookup{set: l.set, subject: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
 			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD, because topics are often stored apart
@@ -80,9 +80,10 @@ func (m *manifest) usesSluiceCRDs(l *relatedLookup) bool {
 // repeatsWrongTypeFinding reports whether a schema finding is about a value that was already reported as having the wrong type,
 // or about a part of such a value. The finding would only repeat that report.
 func (m *manifest) repeatsWrongTypeFinding(f rule.Finding) bool {
-	return slices.ContainsFunc(m.writingMistakes, func(mistake rule.Finding) bool {
+	return slices.ContainsFunc(m.loadFindings, func(mistake rule.Finding) bool {
 		rest, inside := strings.CutPrefix(f.Path.String(), mistake.Path.String())
-		return inside && mistake.Rule == ruleType &&
+		// A finding that the field itself must not be set says something new, so it is kept.
+		return inside && mistake.Rule == ruleWrongType &&
 			(rest == "" && !f.Forbidden || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
 	})
 }

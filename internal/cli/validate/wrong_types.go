@@ -24,8 +24,8 @@ import (
 
 // The rules for mistakes that the API server refuses before it calls a webhook.
 const (
-	ruleType     = "manifest-wrong-type"
-	ruleMetadata = "manifest-metadata"
+	ruleWrongType       = "manifest-wrong-type"
+	ruleInvalidMetadata = "manifest-metadata"
 )
 
 // unmarshaler is the interface of the types that decode their own JSON, and so may accept several forms.
@@ -49,7 +49,7 @@ type typeChecker struct {
 
 func (c *typeChecker) refuse(at *field.Path, v any, why string) {
 	c.found = append(c.found, rule.Finding{
-		Rule: ruleType, Severity: rule.Refuse, Path: at, Value: fields.Written(v), Message: why,
+		Rule: ruleWrongType, Severity: rule.Refuse, Path: at, Value: fields.Written(v), Message: why,
 	})
 }
 
@@ -182,7 +182,7 @@ func (c *typeChecker) checkInteger(at *field.Path, v any, want reflect.Type) {
 // decodeErrorFinding returns the finding for an object that cannot be decoded although findWrongTypes found no mistake in it.
 func decodeErrorFinding(err error) rule.Finding {
 	f := rule.Finding{
-		Rule: ruleType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
+		Rule: ruleWrongType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
 		Message: "a value does not fit its field: compare the object with kubectl explain",
 	}
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
@@ -210,7 +210,7 @@ func checkMetadata(object metav1.Object) []rule.Finding {
 	var found []rule.Finding
 	for _, e := range apivalidation.ValidateObjectMetaAccessor(object, true, apivalidation.NameIsDNSSubdomain, field.NewPath("metadata")) {
 		f := rule.Finding{
-			Rule: ruleMetadata, Severity: rule.Refuse, Path: field.NewPath(e.Field), Message: e.Detail,
+			Rule: ruleInvalidMetadata, Severity: rule.Refuse, Path: field.NewPath(e.Field), Message: e.Detail,
 		}
 		if e.BadValue != nil && e.BadValue != "" {
 			f.Value = fields.Written(e.BadValue)
