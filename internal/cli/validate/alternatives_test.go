@@ -219,7 +219,7 @@ func TestManifestsAreCheckedAsUpdatesOfTheMatchingOldObjects(t *testing.T) {
 		"old alternatives of which none has that file": {
 			files: map[string]string{"t.yaml": topic("a", "payments")},
 			old:   map[string]string{"dev/t.yaml": was, "prod/t.yaml": was},
-			want:  "t.yaml:1: note: KafkaTopic/a: several objects have this name",
+			want:  "t.yaml:1: note: KafkaTopic/a: several old manifests define this object",
 		},
 	}
 	for name, tc := range tests {

@@ -151,7 +151,7 @@ func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile boo
 	}
 	if hadCRLineEndings && len(topLevelDocs) > 1 && looksLikeStrimzi(text) {
 		c.messages = append(c.messages, fileMessage(file, 1, Note, "",
-			"lines end with CR, after which kubectl does not find ---, so it may apply only the first object: save the file with LF or CRLF"))
+			"lines end with CR, so kubectl does not recognize the --- separators and may apply only the first object: save the file with LF or CRLF"))
 	}
 	return docs
 }

@@ -12,7 +12,7 @@ import (
 const (
 	skippedNotKubernetesObject = "no Kubernetes object"
 	skippedNotYAML             = "not valid YAML"
-	skippedLargeText           = "large and not for Strimzi"
+	skippedLargeText           = "large without Strimzi resources"
 )
 
 var (

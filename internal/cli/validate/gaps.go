@@ -251,5 +251,5 @@ func noteIncomplete(contents []fileContent) (counts map[string]int, note []Messa
 		return counts, nil
 	}
 	return counts, []Message{{Severity: Note, Text: "checked only in part: " + strings.Join(parts, ", ") +
-		"; to check everything, pass the rendered manifests to -f -"}}
+		"; to check everything, pass the rendered manifests to -f - (standard input)"}}
 }

@@ -109,7 +109,7 @@ func noteOversizedOldFiles(olds []fileContent) []Message {
 		for _, m := range c.messages {
 			if m.Rule == ruleTooLarge && m.Severity == Error {
 				notes = append(notes, Message{Severity: Note, Text: fmt.Sprintf(
-					"the old objects in %s are above a limit and were not read, so their updates were checked as new objects: split the file", m.location())})
+					"the old objects in %s exceed the limit on size or object count and were not read, so the manifests that update them were checked as new objects: split the file", m.location())})
 			}
 		}
 	}

@@ -129,7 +129,7 @@ func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 	names := plainText(words.List(slices.Sorted(maps.Keys(seen)), words.Few))
 	switch {
 	case k.Name == "" && len(seen) > 1:
-		return fmt.Errorf("the manifests belong to several clusters (%s): say which one --bootstrap-server leads to with --cluster", names)
+		return fmt.Errorf("the manifests belong to several clusters (%s): use --cluster to name the cluster at --bootstrap-server", names)
 	case k.Name != "" && !seen[k.Name]:
 		return fmt.Errorf("--cluster=%s: no manifest belongs to this cluster: use the value of the label %s (found: %s)",
 			words.Command(k.Name), apiv1.LabelCluster, cmp.Or(names, "none"))

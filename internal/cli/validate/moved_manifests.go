@@ -42,7 +42,7 @@ func (r *removalChecker) warnAboutMoves(s *objectSet, req Request) (messages []M
 		messages = append(messages, groups[folders][0].messages([]rule.Finding{{
 			Rule: ruleMoved, Path: field.NewPath("metadata", "name"),
 			Message: fmt.Sprintf("this change moves %s from %s to %s: if the folders belong to different Argo CD Applications or Flux Kustomizations, "+
-				"the old one prunes what it had, which deletes records; first disable pruning for these resources in a separate change "+
+				"the one for the old folder prunes the moved resources, which deletes records; first disable pruning for these resources in a separate change "+
 				"(see docs/guides/gitops.md)", words.List(names, words.Few), folders.from, folders.to),
 		}})...)
 	}

@@ -257,7 +257,7 @@ func (r *indirectChangeFinder) explainNeedToRender(c changedFile) (why, command 
 	switch {
 	case c.oldContent.kustomization != nil || c.newContent.kustomization != nil:
 		if r.kustomizationNeedsRendering(c) {
-			return "kustomizations are evaluated only for their local resources", kustomize
+			return "only the local files that a kustomization lists are read, and its other settings and remote bases are not evaluated", kustomize
 		}
 	case r.referencedFiles[name] &&
 		(len(manifests) > 0 || !skipsOnlyOrdinaryObjects(c.oldContent) || !skipsOnlyOrdinaryObjects(c.newContent)):

@@ -91,12 +91,12 @@ func (r *removalChecker) checkPool(removed removal, pool *apiv1.KafkaNodePool) [
 			return refusals
 		}
 	}
-	advice := "; while the Kafka exists, admission refuses this, so first scale the pool to 0 in a separate change"
+	advice := "; while the Kafka exists, the admission webhook refuses to delete the pool, so first scale the pool to 0 in a separate change"
 	switch {
 	case slices.ContainsFunc(r.removedManifests, func(other removal) bool { return kafka != nil && other.object == kafka }):
 		advice = ""
 	case nodepool.IsController(pool):
-		advice = "; the pool has controllers, so admission refuses this while the Kafka exists"
+		advice = "; the pool has controllers, so the admission webhook refuses to delete it while the Kafka exists"
 	}
 	return []rule.Finding{{
 		Rule: rulePoolRemoved, Path: field.NewPath("metadata", "name"), Value: pool.Name,

@@ -37,7 +37,7 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 		case r.existedBefore(other) && related.TopicOperator() == effective.Sluice:
 			return nil // another KafkaTopic already names this topic, so Sluice does not delete the topic
 		case r.existedBefore(other):
-			advice = fmt.Sprintf(`, because Strimzi's Topic Operator does not keep it for KafkaTopic %s (to keep it, first apply %s: "false")`, other.name, apiv1.AnnotationManaged)
+			advice = fmt.Sprintf(`, because Strimzi's Topic Operator deletes the topic even though KafkaTopic %s also names it (to keep it, first apply %s: "false")`, other.name, apiv1.AnnotationManaged)
 		default:
 			// A new KafkaTopic names the same topic, so the resource was renamed. The admission webhook refuses the new resource
 			// for as long as the old one manages the topic.
@@ -58,7 +58,7 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 	case operator != effective.Strimzi:
 		return nil
 	default:
-		advice += ", because only Sluice would keep it, and Strimzi's topic operator manages it"
+		advice += ", because Strimzi's Topic Operator manages the topic and ignores Sluice's rules for keeping topics"
 	}
 	return []rule.Finding{{
 		Rule: ruleTopicRemoved, Path: field.NewPath("metadata", "name"), Value: t.Name,

@@ -79,7 +79,7 @@ func (r *Report) Summary() string {
 		}
 	}
 	if len(kinds) > maxListedKinds {
-		kindCounts = append(kindCounts, fmt.Sprintf("and of %d more kinds", len(kinds)-maxListedKinds))
+		kindCounts = append(kindCounts, fmt.Sprintf("and documents of %d more kinds", len(kinds)-maxListedKinds))
 	}
 	s := fmt.Sprintf("%s checked in %s: %s, %s",
 		words.Count(len(r.Objects), "object"), r.describeSources(),

@@ -242,11 +242,11 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 		return m.messages(m.dropUnreliableFindings(slices.Concat(m.loadFindings, schemaFindings))), l
 	}
 	if m.oldIsAmbiguous {
-		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
-			"pass the old one under the same file name"))
+		messages = append(messages, m.note("several old manifests define this object, so its previous version is unclear, and it was checked as a new object: "+
+			"give the previous version in --old the same file name as this manifest"))
 	}
 	if m.oldUnreadable {
-		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: compare it with Kafka by --bootstrap-server"))
+		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: pass --bootstrap-server to compare the new manifest with the topic in Kafka"))
 	}
 	// The error can be ignored, because relatedLookup works in memory and never fails. Unreadable files have been reported
 	// already.

@@ -110,7 +110,7 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 				return nil, err
 			}
 			m.schemaCheck.onlyWarn = true
-			notes = []Message{{Severity: Note, Text: fmt.Sprintf("the fields of the cluster's CRDs could not be read, so unknown fields only give warnings, as do missing fields and invalid values: %v", err)}}
+			notes = []Message{{Severity: Note, Text: fmt.Sprintf("the fields of the cluster's CRDs could not be read, so unknown fields, missing fields and invalid values are reported only as warnings: %v", err)}}
 		}
 		if haveOld {
 			continue

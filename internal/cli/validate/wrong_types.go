@@ -183,7 +183,7 @@ func (c *typeChecker) checkInteger(at *field.Path, v any, want reflect.Type) {
 func decodeErrorFinding(err error) rule.Finding {
 	f := rule.Finding{
 		Rule: ruleWrongType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
-		Message: "a value does not fit its field: compare the object with kubectl explain",
+		Message: "a value does not fit its field: look up the types of the fields with kubectl explain",
 	}
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		if number, ok := strings.CutPrefix(typeErr.Value, "number "); ok {
