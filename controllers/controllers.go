@@ -108,10 +108,10 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 		store := connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: store}
 		if c.Kafka != nil {
-			options.LeftBehind = incompleteCleanupReporter(mgr, *c.Kafka)
+			options.OnIncompleteCleanup = incompleteCleanupReporter(mgr, *c.Kafka)
 			// MoveLimits returns a function that reads the restrictions on reassignments, such as brokers that must get no
 			// replicas.
-			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
+			options.ClusterSettings = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
 			options.CruiseControl = func(location cruisecontrol.Location) ccexecutor.CruiseControl {
 				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, location)
 				client.Observe = topicOpts.Metrics.CruiseControlObserver(c.ID())
@@ -188,7 +188,7 @@ func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID 
 		clients := connection.Clients{Admin: client}
 		if hasEngine := c.NoEngine == ""; hasEngine {
 			options := engineOptions(c)
-			options.Stalled = topicMetrics.StalledObserver(c.ID())
+			options.ReportStalledReplicas = topicMetrics.StalledObserver(c.ID())
 			clients.Engine = replicationfactor.New(client, options)
 		}
 		return clients, nil
@@ -302,9 +302,9 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 	// does not permit writing that ConfigMap.
 	engineOptions := func(c connection.Cluster) replicationfactor.Options {
 		return replicationfactor.Options{
-			Name:          "Kafka cluster " + c.ID(),
-			Limits:        func(context.Context) (replicationfactor.Limits, error) { return limits, nil },
-			CruiseControl: func(cruisecontrol.Location) ccexecutor.CruiseControl { return client },
+			Name:            "Kafka cluster " + c.ID(),
+			ClusterSettings: func(context.Context) (replicationfactor.Limits, error) { return limits, nil },
+			CruiseControl:   func(cruisecontrol.Location) ccexecutor.CruiseControl { return client },
 		}
 	}
 	return topic.Add(mgr, topicOpts, topicClientFactory(mgr, topicOpts.Metrics, opts.ClientID, engineOptions))

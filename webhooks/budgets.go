@@ -54,7 +54,7 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 
 // usageIn returns a function that looks up how much of a policy's budget is used in a namespace, without the KafkaTopic that is
 // being validated. usageIn waits until all stored topics have been counted.
-func (b *budgetTracker) usageIn(ctx context.Context, namespace string) (policy.Used, error) {
+func (b *budgetTracker) usageIn(ctx context.Context, namespace string) (policy.UsageLookup, error) {
 	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
 		return nil, errors.New("the partitions of the stored topics have not been counted yet")
 	}
@@ -84,7 +84,7 @@ func (b *budgetTracker) OnUpdate(before, after any) {
 	defer b.mu.Unlock()
 	for _, p := range b.policies {
 		// The charge says how many partitions the KafkaTopic counts against the budget of p. It is zero for nil.
-		if charge := p.ChargeFor(topic); charge != p.ChargeFor(old) {
+		if charge := p.BudgetShareOf(topic); charge != p.BudgetShareOf(old) {
 			resource := cmp.Or(topic, old)
 			key := budgetKey{p, resource.Namespace}
 			if b.ledgers[key] == nil {

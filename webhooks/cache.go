@@ -134,7 +134,7 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 }
 
 // Cluster returns the node pools and the observed state of one Kafka cluster. It implements validation.Source. The list of
-// pools counts as complete only once the operator has reconciled the Kafka (rule.Settled), because until then the user may
+// pools counts as complete only once the operator has reconciled the Kafka (rule.IsKafkaReconciled), because until then the user may
 // still be applying more pools.
 func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	pools, err := s.listPoolsByIndex(ctx, namespace, indexPoolCluster, name)
@@ -142,13 +142,13 @@ func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka 
 		return rule.Related{}, err
 	}
 	observed, err := s.readObservedState(ctx, namespace, name)
-	return rule.Related{Pools: pools, AllPools: rule.Settled(kafka), Observed: observed}, err
+	return rule.Related{Pools: pools, HasAllPools: rule.IsKafkaReconciled(kafka), SluiceClusterFacts: observed}, err
 }
 
 // Pools implements validation.Source.
 func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error) {
 	pools, err = s.listPoolsByIndex(ctx, kafka.Namespace, indexPoolCluster, kafka.Name)
-	return pools, rule.Settled(kafka), err
+	return pools, rule.IsKafkaReconciled(kafka), err
 }
 
 // Topics returns what the rules for the KafkaTopic t need: the policies, and the KafkaTopics whose topic names equal that of
@@ -167,7 +167,7 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 		return related, nil
 	}
 	if c := s.externalCluster(t.Namespace, cluster); c != nil {
-		related.External, related.ReplicasEngine, related.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
+		related.External, related.MayMoveReplicas, related.AlterableConfigs, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 	}
 	for _, namespace := range namespaces {
 		others, err := collidingTopics(ctx, s.reader, namespace, t)

@@ -18,15 +18,15 @@ import (
 func (v validator) ruleOptionsFor(ctx context.Context, object validation.Object) rule.Options {
 	opts := v.opts
 	k, ok := object.(*apiv1.Kafka)
-	if !ok || opts.NoCertificates != "" || !kafka.NeedsCertificates(k) {
+	if !ok || opts.NoCertificatesReasonAndFix != "" || !kafka.NeedsCertificates(k) {
 		return opts
 	}
 	// cert-manager is installed if the API server serves its kind Certificate.
-	installed, err := served.Serves(v.mapper, served.CertManager)
+	installed, err := served.IsKindInstalled(v.mapper, served.CertManager)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Not checking whether cert-manager is installed", "namespace", k.Namespace, "kafka", k.Name)
 	} else if !installed {
-		opts.NoCertificates = rule.NoCertManager
+		opts.NoCertificatesReasonAndFix = rule.NoCertManager
 	}
 	return opts
 }

@@ -50,7 +50,7 @@ func TestTLSListenerIsRefusedOnlyIfCertificatesAreKnownToBeUnavailable(t *testin
 			served := &servedKinds{err: tc.err}
 			v := validator{source: cached(t, interceptor.Funcs{}), mapper: served}
 			if tc.disabled {
-				v.opts.NoCertificates = rule.CertificatesDisabled
+				v.opts.NoCertificatesReasonAndFix = rule.CertificatesDisabled
 			}
 			result, err := v.validateChange(t.Context(), tc.kafka, nil)
 			if err != nil {

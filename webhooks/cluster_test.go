@@ -54,15 +54,15 @@ func TestValidationReadsBrokerStateFromAConfigMapInTheKafkasNamespace(t *testing
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, tc.cm, runningKafka(), nodePool(1, apiv1.RoleBroker))
 			pool, err := validation.FindRelated(t.Context(), s, nodePool(1, apiv1.RoleBroker), nil)
-			if err != nil || (pool.Observed != nil) != tc.want || pool.Kafka == nil || len(pool.Pools) != 1 || pool.AllPools {
+			if err != nil || (pool.SluiceClusterFacts != nil) != tc.want || pool.Kafka == nil || len(pool.Pools) != 1 || pool.HasAllPools {
 				t.Errorf("of a pool: %+v, %v", pool, err)
 			}
 			kafka, err := validation.FindRelated(t.Context(), s, runningKafka(), nil)
-			if err != nil || (kafka.Observed != nil) != tc.want || len(kafka.Pools) != 1 {
+			if err != nil || (kafka.SluiceClusterFacts != nil) != tc.want || len(kafka.Pools) != 1 {
 				t.Errorf("of a Kafka: %+v, %v", kafka, err)
 			}
 			rebalance, err := validation.FindRelated(t.Context(), s, &apiv1.KafkaRebalance{ObjectMeta: nodePool(1).ObjectMeta}, nil)
-			if err != nil || (rebalance.Observed != nil) != tc.want || len(rebalance.Pools) != 1 {
+			if err != nil || (rebalance.SluiceClusterFacts != nil) != tc.want || len(rebalance.Pools) != 1 {
 				t.Errorf("of a rebalance: %+v, %v", rebalance, err)
 			}
 		})
@@ -84,8 +84,8 @@ func TestValidationIgnoresStoredBrokerStateAfterSluiceStopsRunningTheCluster(t *
 	left.Annotations = nil
 	s := cached(t, interceptor.Funcs{}, published(t), left)
 	for _, object := range []client.Object{left, nodePool(1, apiv1.RoleBroker), &apiv1.KafkaRebalance{ObjectMeta: nodePool(1).ObjectMeta}} {
-		if related, err := validation.FindRelated(t.Context(), s, object, nil); err != nil || related.Observed != nil {
-			t.Errorf("of a %T: %+v, %v", object, related.Observed, err)
+		if related, err := validation.FindRelated(t.Context(), s, object, nil); err != nil || related.SluiceClusterFacts != nil {
+			t.Errorf("of a %T: %+v, %v", object, related.SluiceClusterFacts, err)
 		}
 	}
 }
@@ -244,8 +244,8 @@ func TestValidationIgnoresTheObservedStateOfAStrimziClusterIfItIsStale(t *testin
 		k := runningKafka()
 		k.Annotations = map[string]string{tc.annotation: "true"}
 		related, err := validation.FindRelated(t.Context(), cached(t, interceptor.Funcs{}, cm, k), nodePool(1, apiv1.RoleBroker), nil)
-		if err != nil || related.Observed != nil || (related.Monitored != nil) != tc.want {
-			t.Errorf("%s: %+v, %+v, %v", name, related.Observed, related.Monitored, err)
+		if err != nil || related.SluiceClusterFacts != nil || (related.StrimziClusterFacts != nil) != tc.want {
+			t.Errorf("%s: %+v, %+v, %v", name, related.SluiceClusterFacts, related.StrimziClusterFacts, err)
 		}
 	}
 }

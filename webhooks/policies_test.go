@@ -133,7 +133,7 @@ func TestWebhookAndCLIReportTheSameViolationsOfRandomTopicPolicies(t *testing.T)
 			suggested[f.Rule]++
 			for _, again := range admit(withSuggestion(topic, f)) {
 				// An empty cleanup.policy breaks a bound on retention, which is not the bound on cleanup.policy.
-				sameBound := again.Element == f.Element && (f.Element != "cleanup.policy" || again.Suggestion == f.Suggestion)
+				sameBound := again.DedupKey == f.DedupKey && (f.DedupKey != "cleanup.policy" || again.Suggestion == f.Suggestion)
 				if again.Policy == f.Policy && again.Rule == f.Rule && sameBound {
 					t.Errorf("seed %d: following %q gives %q", seed, f.Message, again.Message)
 				}
@@ -150,7 +150,7 @@ func TestWebhookAndCLIReportTheSameViolationsOfRandomTopicPolicies(t *testing.T)
 
 func withSuggestion(topic cases.ShortManifest, f rule.Finding) cases.ShortManifest {
 	topic = maps.Clone(topic)
-	key, value := f.Element, strconv.Quote(f.Suggestion)
+	key, value := f.DedupKey, strconv.Quote(f.Suggestion)
 	switch f.Rule {
 	case "policy-topic-name":
 		key = "topicName"

@@ -58,15 +58,15 @@ func (r responder) allowUnchecked(req admission.Request, name, path, why string)
 
 // resourceForWarnings identifies the object in warnings. The caller passes the object's name, because req.Name is empty if the
 // request deletes a collection.
-func (r responder) resourceForWarnings(req admission.Request, name string) rule.Resource {
+func (r responder) resourceForWarnings(req admission.Request, name string) rule.WarningSubject {
 	if r.kind == protection.KindNamespace { // req.Namespace would only repeat the namespace's own name
-		return rule.Resource{Kind: r.kind, Name: name}
+		return rule.WarningSubject{Kind: r.kind, Name: name}
 	}
-	return rule.Resource{Kind: r.kind, Namespace: req.Namespace, Name: name}
+	return rule.WarningSubject{Kind: r.kind, Namespace: req.Namespace, Name: name}
 }
 
 func (r responder) groupKind() schema.GroupKind {
-	if protection.IsKubernetesKind(r.kind) {
+	if protection.IsBuiltInKind(r.kind) {
 		return schema.GroupKind{Kind: r.kind}
 	}
 	return schema.GroupKind{Group: apiv1.GroupVersion.Group, Kind: r.kind}
@@ -99,6 +99,6 @@ func (r responder) refuseAsUnavailable(name string, err error) admission.Respons
 func refuseWithStatus(status metav1.Status) admission.Response {
 	// Flux deletes and recreates an object if the error says "is immutable". A message may quote these words from a user's
 	// value. They are therefore altered so that Flux does not recognize them.
-	status.Message = rule.WithoutRecreateHint(status.Message)
+	status.Message = rule.MaskFluxRecreateTriggers(status.Message)
 	return admission.Response{AdmissionResponse: admissionv1.AdmissionResponse{Result: &status}}
 }

@@ -37,15 +37,15 @@ func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request)
 	// The first check does not read the installed schema, and assumes that Sluice's permissive CRDs are installed.
 	const usesSluiceCRDs = true
 	var unknownSchema fields.Schema
-	invalidValues := fields.Violations(object, old, unknownSchema, usesSluiceCRDs)
-	if len(invalidValues) == 0 && len(fields.Check(object, old, unknownSchema)) == 0 {
+	invalidValues := fields.FindInvalidValues(object, old, unknownSchema, usesSluiceCRDs)
+	if len(invalidValues) == 0 && len(fields.FindUnknown(object, old, unknownSchema)) == 0 {
 		return nil
 	}
 	// The installed CRDs may come from a newer version of Strimzi, which has fields that Sluice does not know. So the object is
 	// checked again with the schema that the API server serves.
 	installedSchema, err := h.crdSchemas.schemaOf(ctx, h.kind)
-	findings := fields.Check(object, old, installedSchema)
-	if err != nil || installedSchema.OfSluice() { // with Strimzi's CRDs, the API server has checked the values
+	findings := fields.FindUnknown(object, old, installedSchema)
+	if err != nil || installedSchema.IsFromSluiceCRD() { // with Strimzi's CRDs, the API server has checked the values
 		findings = append(findings, invalidValues...)
 	}
 	if err != nil {

@@ -67,7 +67,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) admission.R
 		// strimzi.io/delete-pod-and-pvc, which makes Strimzi delete the pod and its PVCs. The update is therefore checked as
 		// a deletion.
 		return h.handleDeletion(ctx, req, req.Object.Raw)
-	case protection.IsKubernetesKind(h.kind): // for PVCs, pods, namespaces and CRDs, only the deletion is checked
+	case protection.IsBuiltInKind(h.kind): // for PVCs, pods, namespaces and CRDs, only the deletion is checked
 	case req.Operation == admissionv1.Create, req.Operation == admissionv1.Update:
 		return h.handleChange(ctx, req)
 	}

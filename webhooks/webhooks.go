@@ -75,7 +75,7 @@ type Cluster struct {
 	// ReplicasEngine is true if the cluster is configured with an engine that reassigns replicas. Only then may Sluice change
 	// the replication factor of its topics.
 	ReplicasEngine bool
-	// Alterable, if set, overrides Options.Alterable for this cluster.
+	// Alterable, if set, overrides Options.AlterableConfigs for this cluster.
 	Alterable *topicplan.Alterable
 }
 
@@ -84,7 +84,7 @@ type Cluster struct {
 // a Kafka cluster. The transform from package labelled drops their data to save memory.
 func Cached() map[client.Object]cache.ByObject {
 	return map[client.Object]cache.ByObject{
-		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.Stub},
+		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.StripContents},
 	}
 }
 
@@ -111,10 +111,10 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	source.externalClusters, source.policies, source.budgets = opts.Clusters, opts.Policies, budgets
 	v := validator{
 		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
-		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
+		opts: rule.Options{StrictConfig: opts.StrictConfig, AlterableConfigs: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {
-		v.opts.NoCertificates = rule.CertificatesDisabled
+		v.opts.NoCertificatesReasonAndFix = rule.CertificatesDisabled
 	}
 	discoveryClient, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {

@@ -60,8 +60,8 @@ func TestSettingsOfAnExternalKafkaClusterApplyOnlyToTopicsInItsNamespaces(t *tes
 	source, own := cached(t, interceptor.Funcs{}), &topicplan.Alterable{}
 	source.externalClusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
 	for namespace, want := range map[string]*topicplan.Alterable{"kafka": own, "elsewhere": nil} {
-		if got, err := source.Topics(t.Context(), newTopic(namespace, "orders", "")); err != nil || got.Alterable != want {
-			t.Errorf("in %s: %v, %v", namespace, got.Alterable, err)
+		if got, err := source.Topics(t.Context(), newTopic(namespace, "orders", "")); err != nil || got.AlterableConfigs != want {
+			t.Errorf("in %s: %v, %v", namespace, got.AlterableConfigs, err)
 		}
 	}
 }

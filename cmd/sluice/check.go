@@ -97,7 +97,7 @@ func runCheck(cmd *cobra.Command, opts checkOptions) error {
 	defer client.Close()
 	// The report suggests follow-up commands, which repeat the program name and the connection flags of this command.
 	opts.Program = strings.Fields(cmd.Root().CommandPath())
-	opts.Connection = opts.connection.arguments()
+	opts.ConnectionArgs = opts.connection.arguments()
 	if opts.Output == check.FormatTable { // no progress with -o json, since scripts may parse stdout and stderr together
 		opts.Progress = cmd.ErrOrStderr()
 	}

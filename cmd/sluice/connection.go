@@ -98,7 +98,7 @@ var hostNamePattern = regexp.MustCompile(`^[\w.-]+$`)
 // encryption. Names that imply no protocol, such as INTERNAL, are accepted.
 func checkListenerName(name string, settings security.Config) error {
 	usesTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
-	protocol := security.ProtocolSASLPlain
+	protocol := security.ProtocolSASLPlaintext
 	if usesTLS {
 		protocol = security.ProtocolSASLTLS
 	}
@@ -110,7 +110,7 @@ func checkListenerName(name string, settings security.Config) error {
 		return fmt.Errorf(missingSettingFormat+" and the credentials", name, "authentication", protocol)
 	case usesTLS && settings.TLS == nil:
 		return fmt.Errorf(missingSettingFormat+" or %s", name, "TLS", security.ProtocolTLS, security.ProtocolSASLTLS)
-	case strings.HasSuffix(name, security.ProtocolPlain) && settings.TLS != nil:
+	case strings.HasSuffix(name, security.ProtocolPlaintext) && settings.TLS != nil:
 		return errors.New("the address says PLAINTEXT, but the file of --command-config turns on TLS: correct one of them")
 	}
 	return nil

@@ -37,7 +37,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 		return 0
 	case errors.Is(err, errManifestRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
 		return 1 // the command has already printed the reason
-	case errors.Is(err, check.ErrUnknown), errors.Is(err, export.ErrIncomplete):
+	case errors.Is(err, check.ErrInconclusive), errors.Is(err, export.ErrIncomplete):
 		return 3 // the command ran, but could not read everything from Kafka
 	}
 	if isUsageError(err) {

@@ -112,12 +112,12 @@ func newInformer(listWatcher toolscache.ListerWatcher, exampleObject runtime.Obj
 // shrinkCachedObjects returns the cache transform that removes data that Sluice does not need from objects. This saves much
 // memory, because there can be tens of thousands of KafkaTopics.
 func shrinkCachedObjects() toolscache.TransformFunc {
-	compactor := new(topicplan.Compactor)
+	compactor := new(topicplan.CacheTransformer)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {
 			// Compact also drops the last-applied annotation, and lets KafkaTopics with equal annotations share one map. Skip
 			// dropLastApplied, because it would write to that shared map.
-			compactor.Compact(t)
+			compactor.ReduceMemory(t)
 			return t, nil
 		}
 		return dropLastApplied(in)

@@ -71,7 +71,7 @@ balancing the whole cluster is only a warning.`,
 func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 	console := rebalance.Console{
 		In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
-		Answers: isTerminal(cmd.InOrStdin()),
+		Interactive: isTerminal(cmd.InOrStdin()),
 	}
 	if isTerminal(cmd.ErrOrStderr()) {
 		console.Columns = terminalWidth
@@ -93,7 +93,7 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 	signal.Ignore(syscall.SIGPIPE)
 	stopCtx, abandonCtx := stopAndAbandonContexts(cmd.Context())
 	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
-	command := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandonCtx}
+	command := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, ExitNowCtx: abandonCtx}
 	return kafka.Explain(command.Run(stopCtx))
 }
 

@@ -187,11 +187,11 @@ func (o *rebalanceOptions) setMode() {
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
 	// --relieve frees space on the disks that are fuller than the given percentage.
 	case o.relievePercent != "":
-		o.Operation.Mode = placement.Relieve
+		o.Operation.Mode = placement.RelieveDisks
 	case o.replicationFactor != "":
-		o.Operation.Mode = placement.ChangeReplicas
+		o.Operation.Mode = placement.ChangeReplicationFactor
 	case o.leadersOnly:
-		o.Operation.Mode = placement.Leaders
+		o.Operation.Mode = placement.BalanceLeaders
 	case len(o.demoteBrokers) > 0:
 		o.Operation.Mode, o.Operation.Brokers = placement.DemoteBrokers, o.demoteBrokers
 	case len(o.promoteBrokers) > 0:
@@ -213,7 +213,7 @@ func (o *rebalanceOptions) parseOperation() error {
 	o.Operation.Brokers = slices.Compact(o.Operation.Brokers)
 	return cmp.Or(o.parseReplicationFactor(), parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit),
 		parsePercent("--relieve", o.relievePercent, &o.Operation.DiskLimit),
-		parsePercent("--balance", o.balancePercent, &o.Operation.Deviation))
+		parsePercent("--balance", o.balancePercent, &o.Operation.TargetDiskDeviation))
 }
 
 func (o *rebalanceOptions) parseReplicationFactor() error {
@@ -237,7 +237,7 @@ func parsePercent(flag, text string, fraction *float64) (err error) {
 	if text == "" {
 		return nil
 	}
-	if *fraction, err = placement.ParseShare(text); err != nil {
+	if *fraction, err = placement.ParsePercent(text); err != nil {
 		return fmt.Errorf("%s=%s: %w", flag, words.Command(text), err)
 	}
 	return nil

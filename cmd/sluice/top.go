@@ -98,7 +98,7 @@ func runTop(cmd *cobra.Command, opts topOptions) error {
 	}
 	defer client.Close()
 	opts.Program, opts.Connection = strings.Fields(cmd.Root().CommandPath()), opts.connection.arguments()
-	command := top.Command{Kafka: top.Impatient(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	command := top.Command{Kafka: top.SkipUnresponsiveBrokers(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
 	printsReport := opts.once || cmd.Flags().Changed("window") || cmd.Flags().Changed("output")
 	if !printsReport && isTerminal(cmd.InOrStdin()) && isTerminal(cmd.OutOrStdout()) && os.Getenv("TERM") != "dumb" {
 		return kafka.Explain(command.Live(cmd.Context(), cmd.InOrStdin()))

@@ -345,7 +345,7 @@ func TestBrokersStartWithoutLoadBalancerAddressesIfAdvertisedHostTemplateIsSet(t
 	e.until("the Services have endpoints", func() bool {
 		pods := e.brokerPods()
 		return len(pods) == 2 && !slices.ContainsFunc(pods, func(name string) bool {
-			return !brokerpod.HasListenerLabel(e.podOf(name).Labels) || !isReady(e.podOf(name))
+			return !brokerpod.HasLabelForAnyListener(e.podOf(name).Labels) || !isReady(e.podOf(name))
 		})
 	})
 	e.provision("c-brokers-out-0", "c-brokers-out-1", "c-kafka-out-bootstrap")

@@ -65,7 +65,7 @@ func (r *reconciliation) applyCordons(ctx context.Context) error {
 func (r *reconciliation) reportConfirmedCordons() {
 	for _, c := range r.brokerChanges {
 		requestedCordon, unconfirmed := r.history.unconfirmedCordons[c.ID]
-		if unconfirmed && c.CordonState == brokerconfig.CordonConverged {
+		if unconfirmed && c.CordonState == brokerconfig.CordonUpToDate {
 			delete(r.history.unconfirmedCordons, c.ID)
 			if requestedCordon == c.DesiredCordon {
 				r.reportCordon(c, "Kafka did not answer the request to change cordoned.log.dirs, but the broker reports the new value")
@@ -93,7 +93,7 @@ func (r *reconciliation) warnOfBlockedCordons() {
 	// 4.3.2 and later refuses to reorder any assignment that includes it.
 	if ids := r.plan.AwaitDemotion; len(ids) > 0 {
 		r.requeueSoon = true
-		r.warn(plan.ReasonCordonAwaitsDemotion, "the cordon of %s waits up to two minutes for the demotion, which Kafka would refuse afterwards", words.Brokers(ids, words.Few))
+		r.warn(plan.ReasonCordonAwaitsDemotion, "the cordon of %s waits up to two minutes for the demotion, which Kafka would refuse afterwards", words.Brokers(ids, words.DefaultListLimit))
 	}
 	if ids := brokersByState[brokerconfig.CordonUnsupported]; len(ids) > 0 {
 		r.warn(plan.ReasonCordonUnsupported, "%s cannot be cordoned below Kafka 4.3: "+

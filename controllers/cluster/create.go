@@ -48,7 +48,7 @@ func remainingPoolWait(p *plan.Plan, s *plan.State, now time.Time) time.Duration
 // reportPoolWait writes a condition that says why a new cluster waits. Without any condition, Flux would consider the Kafka
 // healthy.
 func (r *reconciliation) reportPoolWait(ctx context.Context) error {
-	return r.replaceConditions(ctx, conditions.Unready(plan.ReasonClusterNotStarted,
+	return r.replaceConditions(ctx, conditions.ReadyFalse(plan.ReasonClusterNotStarted,
 		"waiting "+controllerPoolWait.String()+" for more controller pools before creating the cluster"))
 }
 

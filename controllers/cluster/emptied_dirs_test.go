@@ -37,7 +37,7 @@ func emptying(t *testing.T, version, metadataVersion string, volumes ...apiv1.Br
 		Spec:       apiv1.KafkaRebalanceSpec{Mode: apiv1.ModeRemoveDisks, MoveReplicasOffVolumes: volumes},
 	}
 	e.must(e.store.Create(e.byKubelet(), rebalance))
-	rebalance.Status.SessionID = kafkarebalance.Session{Kafka: theKey.Name, Request: kafkarebalance.Digest(rebalance, cruisecontrol.Location{}), Plan: kafkarebalance.Plan{Count: 1, Hash: strings.Repeat("0", 64)}}.String()
+	rebalance.Status.SessionID = kafkarebalance.Session{Kafka: theKey.Name, SpecHash: kafkarebalance.HashSpec(rebalance, cruisecontrol.Location{}), PlanLocation: kafkarebalance.PlanLocation{ConfigMapCount: 1, Hash: strings.Repeat("0", 64)}}.String()
 	e.setState(rebalance, apiv1.RebalanceRebalancing)
 	return e
 }

@@ -328,7 +328,7 @@ func (e *env) kubelet() {
 	var voters []int32
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if pod.Labels[apiv1.LabelCluster] != theKey.Name || pod.Labels[apiv1.LabelManagedBy] == podsets.Strimzi {
+		if pod.Labels[apiv1.LabelCluster] != theKey.Name || pod.Labels[apiv1.LabelManagedBy] == podsets.ManagedByStrimzi {
 			continue // the pod belongs to another cluster, to another operator, or to nobody
 		}
 		n, err := strconv.ParseInt(pod.Name[strings.LastIndex(pod.Name, "-")+1:], 10, 32)

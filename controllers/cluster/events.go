@@ -34,7 +34,7 @@ const (
 	reasonRebalanced                  eventReason = "Rebalanced"
 	reasonRebalanceStopped            eventReason = "RebalanceStopped"
 	reasonRebalanceFailed             eventReason = "RebalanceFailed"
-	reasonRebalanceControllerDisabled eventReason = autorebalance.ReasonNobodyMoves // the rebalance controller is disabled
+	reasonRebalanceControllerDisabled eventReason = autorebalance.ReasonRebalanceControllerDisabled // the rebalance controller is disabled
 	reasonBrokerRemoved               eventReason = "BrokerRemoved"
 	reasonBrokerUnregistered          eventReason = "BrokerUnregistered"
 	reasonRestarting                  eventReason = "Restarting"

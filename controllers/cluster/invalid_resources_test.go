@@ -217,7 +217,7 @@ func TestOldStoredPodSpecsAreDeletedAfterARollingRestart(t *testing.T) {
 	e.settled()
 	var want []string
 	for _, name := range e.podNames() {
-		want = append(want, brokerpod.AcceptedName(e.podOf(name)))
+		want = append(want, brokerpod.ControllerRevisionName(e.podOf(name)))
 	}
 	slices.Sort(want)
 	if got := e.objectNames()["revisions"]; !slices.Equal(got, want) {

@@ -68,7 +68,7 @@ func (r *reconciliation) reportDrained() {
 		}
 	}
 	// The ScaleDownHeld Event says that a scale-down waits for brokers to become empty.
-	hadToWait := r.history.reportedStates.Lasts(reasonScaleDownHeld)
+	hadToWait := r.history.reportedStates.IsOngoing(reasonScaleDownHeld)
 	// ScaleDown.Cordon is empty if the user skips the check that brokers are empty. The brokers may then still have replicas.
 	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && hadToWait {
 		r.recordEvent(nil, reasonDrained, "No replicas are left on %s", words.Brokers(ids, words.All))

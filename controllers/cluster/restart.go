@@ -149,7 +149,7 @@ func (r *reconciliation) restartNode(ctx context.Context, node *plan.Node, pod *
 	//   - A dry run shows that Strimzi's Drain Cleaner denies the eviction.
 	//   - A dry run shows that Sluice's own PDB refuses the eviction. That PDB blocks all pods as soon as any one node must
 	//     keep running, but this node has passed its own safety check.
-	useEviction := decision.Disrupts
+	useEviction := decision.NodeIsServing
 	if useEviction {
 		err := r.objects.Evict(ctx, pod, client.DryRunAll)
 		if useEviction = !isDeniedByDrainCleaner(err) && !r.isRefusedByOwnPDB(node, err); useEviction && err != nil {

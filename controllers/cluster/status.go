@@ -23,7 +23,7 @@ import (
 func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) error {
 	actualPlan, changed := r.planWithFailures(), r.state.Kafka.DeepCopy()
 	actualPlan.FillStatus(r.state, r.observed, &changed.Status)
-	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.kafkaConditions(reconcileErr),
+	changed.Status.Conditions = conditions.SetTransitionTimes(changed.Status.Conditions, r.kafkaConditions(reconcileErr),
 		conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
 	var errs []error
@@ -35,7 +35,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) 
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
 		actualPlan.FillPoolStatus(pool)
-		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, actualPlan.PoolConditions(pool.Name),
+		pool.Status.Conditions = conditions.SetTransitionTimes(pool.Status.Conditions, actualPlan.PoolConditions(pool.Name),
 			conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
@@ -68,7 +68,7 @@ func (r *reconciliation) recordEventsAndMetrics() {
 	if errors.Is(r.outcome.NotStarted, plan.ErrKeptDisks) {
 		r.recordEventOnce(reasonClusterNotStarted, r.outcome.NotStarted.Error())
 	}
-	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
+	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonRebalanceControllerDisabled {
 		r.recordEventOnce(reasonRebalanceControllerDisabled, w.Message)
 	} else {
 		r.allowEventAgain(reasonRebalanceControllerDisabled)
@@ -86,7 +86,7 @@ func (r *reconciliation) recordEventsAndMetrics() {
 // why.
 func (r *reconciliation) replaceConditions(ctx context.Context, newConditions ...apiv1.Condition) error {
 	previous := r.state.Kafka.Status.Conditions
-	updated := conditions.Replace(previous, newConditions, conditions.ByReason, r.opts.Clock.Now())
+	updated := conditions.SetTransitionTimes(previous, newConditions, conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Unobserved(r.key.Namespace, r.key.Name)
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, updated)
 	if slices.Equal(previous, updated) {

@@ -51,9 +51,9 @@ func (r *reconciliation) reconcileContested(ctx context.Context) (ctrl.Result, e
 // operators try to run is reported as a fault.
 func (r *reconciliation) reportSingleWarning(ctx context.Context, w plan.Warning) error {
 	r.recordEventOnce(eventReason(w.Reason), w.Message)
-	all := []apiv1.Condition{conditions.Unready(w.Reason, w.Message), plan.Condition(apiv1.ConditionWarning, w.Reason, w.Message)}
+	all := []apiv1.Condition{conditions.ReadyFalse(w.Reason, w.Message), plan.Condition(apiv1.ConditionWarning, w.Reason, w.Message)}
 	if r.state.IsContested() {
-		all = conditions.WithFault(all)
+		all = conditions.WithNotReadyAndStalled(all)
 	}
 	return r.replaceConditions(ctx, all...)
 }
@@ -70,7 +70,7 @@ func (r *reconciliation) remainingStrimziWait() (time.Duration, error) {
 		r.history.waitingForStrimziSince = time.Time{}
 		return 0, nil
 	}
-	strimziInstalled, err := podsets.Served(r.live.Mapper)
+	strimziInstalled, err := podsets.IsCRDInstalled(r.live.Mapper)
 	if err != nil || !strimziInstalled {
 		return 0, err
 	}
@@ -85,6 +85,6 @@ func (r *reconciliation) reportStrimziWait(ctx context.Context, wait time.Durati
 	if wait <= 0 {
 		return nil
 	}
-	return r.replaceConditions(ctx, conditions.Unready(plan.ReasonAwaitsStrimzi,
+	return r.replaceConditions(ctx, conditions.ReadyFalse(plan.ReasonAwaitsStrimzi,
 		"Strimzi is installed and may create this cluster: Sluice creates it unless Strimzi does so within "+duration.HumanDuration(strimziWait)))
 }

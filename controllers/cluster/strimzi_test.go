@@ -90,7 +90,7 @@ func TestClusterCreationWaitsAMinuteIfStrimziIsInstalled(t *testing.T) {
 
 // asStrimzi gives an object of a node the metadata that Strimzi writes.
 func asStrimzi(o client.Object, pool string) {
-	o.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelName: "c-kafka", apiv1.LabelPoolName: pool, apiv1.LabelManagedBy: podsets.Strimzi})
+	o.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelName: "c-kafka", apiv1.LabelPoolName: pool, apiv1.LabelManagedBy: podsets.ManagedByStrimzi})
 	o.SetAnnotations(nil)
 	o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool, Name: pool, UID: "the-pool"}})
 }
@@ -112,7 +112,7 @@ func (e *env) overwrite() {
 func (e *env) strimzisPod(name, component string) *corev1.Pod {
 	e.t.Helper()
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: theKey.Namespace, Name: name, Labels: map[string]string{
-		apiv1.LabelCluster: "c", apiv1.LabelName: "c-" + component, apiv1.LabelManagedBy: podsets.Strimzi,
+		apiv1.LabelCluster: "c", apiv1.LabelName: "c-" + component, apiv1.LabelManagedBy: podsets.ManagedByStrimzi,
 	}}}
 	e.must(e.store.Create(e.byKubelet(), pod))
 	return pod
@@ -139,7 +139,7 @@ func (e *env) wantOwnNodes() {
 		e.t.Errorf("it goes on writing: %v", w)
 	}
 	for name, o := range e.all() {
-		if owners := o.GetOwnerReferences(); len(owners) != 1 || owners[0].Kind != apiv1.KindKafka || o.GetLabels()[apiv1.LabelManagedBy] == podsets.Strimzi {
+		if owners := o.GetOwnerReferences(); len(owners) != 1 || owners[0].Kind != apiv1.KindKafka || o.GetLabels()[apiv1.LabelManagedBy] == podsets.ManagedByStrimzi {
 			e.t.Errorf("%s has the owners %v and the labels %v", name, owners, o.GetLabels())
 		}
 	}

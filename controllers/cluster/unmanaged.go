@@ -20,7 +20,7 @@ const noOperatorEventDelay = 2 * time.Minute
 // the Kafka if the Kafka has a status or StrimziPodSets.
 func (r *reconciler) reportIfNoOperator(ctx context.Context, k clusterKey, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	if kafka == nil {
-		r.reportedUnmanagedKafkas.End(k) // forget that an Event was recorded for the deleted Kafka
+		r.reportedUnmanagedKafkas.Forget(k) // forget that an Event was recorded for the deleted Kafka
 		return ctrl.Result{}, nil
 	}
 	// TopicsHandedOver is true if the Kafka's annotations ask Sluice to manage its topics.

@@ -15,7 +15,7 @@ import (
 // spoilRevision makes the stored parts of a pod unreadable, as a later format could be.
 func (e *env) spoilRevision(pod string) *appsv1.ControllerRevision {
 	e.t.Helper()
-	r := get[appsv1.ControllerRevision](e, brokerpod.AcceptedName(e.podOf(pod)))
+	r := get[appsv1.ControllerRevision](e, brokerpod.ControllerRevisionName(e.podOf(pod)))
 	r.Data.Raw = []byte(`{"pod":"of another format"}`)
 	e.must(e.store.Update(e.byKubelet(), r))
 	return r

@@ -23,10 +23,10 @@ import (
 // update stores a changed Kafka or node pool unless admission refuses it.
 func (w *walk) update(changed, old client.Object, what any) {
 	observed := w.facts()
-	related := rule.Related{Kafka: w.kafkaResource(), Pools: w.poolResources(), AllPools: true, Observed: &observed}
+	related := rule.Related{Kafka: w.kafkaResource(), Pools: w.poolResources(), HasAllPools: true, SluiceClusterFacts: &observed}
 	var opts rule.Options
 	if !w.hasCertManager {
-		opts.NoCertificates = "install cert-manager"
+		opts.NoCertificatesReasonAndFix = "install cert-manager"
 	}
 	text, err := json.Marshal(what)
 	w.must(err)

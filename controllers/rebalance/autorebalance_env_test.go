@@ -101,9 +101,9 @@ func (e *scaledEnv) reconcileCluster() {
 			e.kafka.Cordon(b.ID)
 		}
 	}
-	down := scaledown.Decide(scaledown.Input{Removing: e.removing, Observed: seen, VersionCordons: true, Memory: e.guard})
+	down := scaledown.Decide(scaledown.Input{RemovalRequested: e.removing, Observed: seen, VersionSupportsCordons: true, PreviousEvidence: e.guard})
 	e.last = autorebalance.Decide(autorebalance.Input{
-		Kafka: e.resource, Rebalances: e.allRebalances(), ScaleDown: down, Staying: e.staying, Gained: e.gained, Observed: seen, Memory: e.last.Memory,
+		Kafka: e.resource, Rebalances: e.allRebalances(), ScaleDown: down, Staying: e.staying, JustAdded: e.gained, Observed: seen, RetryState: e.last.Memory,
 	})
 	e.guard, e.gained, e.resource.Status.AutoRebalance = down.Memory, nil, e.last.Status
 	e.act(e.last.Action)

@@ -108,7 +108,7 @@ func TestStoppingADiskRemovalUncordonsTheDiskBeforeCancelingMoves(t *testing.T) 
 		e.must(err)
 	}
 	e.annotate("disk", apiv1.RebalanceStop)
-	if emptied := kafkarebalance.EmptiedDirs(e.get("disk")); len(emptied) > 0 {
+	if emptied := kafkarebalance.DirsBeingEmptied(e.get("disk")); len(emptied) > 0 {
 		t.Fatalf("these stay cordoned: %v", emptied)
 	}
 	e.kafka.Cordon(0)

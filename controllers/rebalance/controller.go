@@ -204,7 +204,7 @@ func (c *Controller) samplingSources() []source.TypedSource[key] {
 		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(keyOfKafka),
 			predicate.Or(onUserChange[*apiv1.Kafka](), onClusterStart())),
 		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
-			if name := kafkarebalance.KafkaOf(r); name != "" && kafkarebalance.AsksForSamples(r) {
+			if name := kafkarebalance.KafkaOf(r); name != "" && kafkarebalance.RequiresTrafficMeasurement(r) {
 				return []key{{Namespace: r.Namespace, Name: name}}
 			}
 			return nil

@@ -82,7 +82,7 @@ func TestPublishedDiskUsageExpiresWhileKafkaIsUnreachable(t *testing.T) {
 	if m.run(0); m.facts().UnobservedSince == nil || len(m.facts().Brokers) != 3 {
 		t.Errorf("facts %+v", m.facts())
 	}
-	if m.run(facts.Lifetime); m.facts().ExpiresAt.After(m.clock.Now()) {
+	if m.run(facts.LifetimeWithStrimzi); m.facts().ExpiresAt.After(m.clock.Now()) {
 		t.Errorf("the facts are valid until %s", m.facts().ExpiresAt)
 	}
 	m.undialled = nil

@@ -95,8 +95,8 @@ func (w *world) crash() {
 	w.terminal.kill()
 	w.restart()
 	w.factors = replicationfactor.New(w.kafka, replicationfactor.Options{
-		Name: "the cluster", Clock: w.clock, Locks: w.shared.Locks, Store: &w.factorRecord, Limits: w.factorLimits,
-		LeftBehind: func(_ context.Context, message string) { w.events = append(w.events, "CleanupIncomplete: "+message) },
+		Name: "the cluster", Clock: w.clock, Locks: w.shared.Locks, Store: &w.factorRecord, ClusterSettings: w.factorLimits,
+		OnIncompleteCleanup: func(_ context.Context, message string) { w.events = append(w.events, "CleanupIncomplete: "+message) },
 	})
 }
 
@@ -105,7 +105,7 @@ func (w *world) factorLimits(ctx context.Context) (replicationfactor.Limits, err
 	w.must(err)
 	policy, err := w.shared.ReadPolicy(ctx, k)
 	w.must(err)
-	return replicationfactor.LimitsOf(policy)
+	return replicationfactor.ClusterSettingsOf(policy)
 }
 
 // tick does the work that is due, and lets the time pass until there is more.
@@ -224,7 +224,7 @@ func (w *world) continueCommand() (time.Duration, error) {
 		}
 		var ctx context.Context
 		ctx, t.ctrlC = context.WithCancel(w.t.Context())
-		c.Abandon, t.abandon = context.WithCancel(w.t.Context())
+		c.ExitNowCtx, t.abandon = context.WithCancel(w.t.Context())
 		t.resume, _ = iter.Pull(func(yield func(time.Duration) bool) {
 			t.yield = yield
 			switch err := c.Run(ctx); {

@@ -120,7 +120,7 @@ func removalByCruiseControl() mover {
 
 func leaderRebalance() mover {
 	m := resource("LeaderRebalance", newRebalance("leaders", approved, "true", apiv1.AnnotationLeadersOnly, "true", apiv1.AnnotationTraffic, "true"))
-	m.kind = moves.LeaderRebalance
+	m.kind = moves.RequestedLeaderRebalance
 	m.startInVain = withoutElections(m.start)
 	m.goalIsMet = hotBrokerIsRelieved
 	return m
@@ -148,7 +148,7 @@ func scaling() mover {
 func request() mover {
 	const annotation = apiv1.AnnotationRebalanceRequest
 	return mover{
-		name: "Request", kind: moves.Request, onlyBesideStrimzi: true,
+		name: "Request", kind: moves.RequestedRebalance, onlyBesideStrimzi: true,
 		start: annotates(annotation, "full"), startInVain: annotates(annotation, "relieve:1%"), stop: annotates(annotation, ""), pause: pausesMoves,
 		state: scalingState, working: "Rebalancing", stopped: "Idle", paused: "Paused", unmet: "NotReady",
 		claimsSuccess: func(w *world) bool { return w.data(ownConfigMap)["requestState"] == "Ready" },
@@ -159,7 +159,7 @@ func request() mover {
 func leaderRequest() mover {
 	m := request()
 	m.name = "LeaderRequest"
-	m.kind = moves.LeaderRebalance
+	m.kind = moves.RequestedLeaderRebalance
 	m.start = func(w *world) {
 		w.askForTraffic()
 		w.set(apiv1.AnnotationRebalanceRequest, "leaders")
@@ -191,7 +191,7 @@ func keepBalanced() mover {
 	start := annotates(apiv1.AnnotationKeepBalanced, "true")
 	state := func(w *world) string { return w.data(leadersConfigMap)["balance"] }
 	return mover{
-		name: "KeepBalanced", kind: moves.KeepBalanced,
+		name: "KeepBalanced", kind: moves.AutoLeaderBalancing,
 		start: start, startInVain: withoutElections(start), stop: annotates(apiv1.AnnotationKeepBalanced, "false"), pause: pausesMoves,
 		state: state, working: "ChangingLeaders", stopped: "", paused: "Waiting", unmet: "Incomplete",
 		claimsSuccess: func(w *world) bool { return w.hasEvent(driver.ReasonLeadersChanged) },
@@ -222,7 +222,7 @@ func removalByCommand() mover {
 		w.terminal.ctrlC()
 	}
 	return mover{
-		name: "Command", kind: moves.Command, onlyAlone: true,
+		name: "Command", kind: moves.CLIRebalance, onlyAlone: true,
 		start: start, startInVain: withReplicaEverywhere(start), stop: func(w *world) { pause(w, true) }, pause: pause,
 		state: func(w *world) string {
 			if w.terminal.resume != nil && w.terminal.hasPlanFile() {

@@ -98,7 +98,7 @@ var scenariosOfEveryMover = map[string]func(*world, mover){
 	"unreachable Kafka": func(w *world, m mover) {
 		w.begin(m)
 		w.cutOffKafka()
-		w.during(2*moves.UnansweredStopLimit, "it claims no success", func() bool { return !m.claimsSuccess(w) })
+		w.during(2*moves.UnansweredStopTimeout, "it claims no success", func() bool { return !m.claimsSuccess(w) })
 		w.kafka.Fail(nil)
 		w.awaitSuccess(m)
 		w.wantNothingLeft()
@@ -110,14 +110,14 @@ var scenariosOfEveryMover = map[string]func(*world, mover){
 		began := w.clock.Now()
 		w.await("it gives up, and says what it leaves behind", func() bool {
 			switch m.kind {
-			case moves.Demotion, moves.KeepBalanced:
+			case moves.Demotion, moves.AutoLeaderBalancing:
 				return w.hasEvent(driver.ReasonRebalanceStopped)
-			case moves.Command:
+			case moves.CLIRebalance:
 				return m.state(w) == m.stopped && w.terminal.hasPlanFile()
 			}
 			return w.hasEvent(driver.ReasonCleanupIncomplete, driver.ReasonRebalanceAbandoned)
 		})
-		if took := w.clock.Since(began); took > 2*moves.UnansweredStopLimit {
+		if took := w.clock.Since(began); took > 2*moves.UnansweredStopTimeout {
 			w.t.Errorf("that took %s on the simulated clock", took)
 		}
 		w.wantUnlocked()
@@ -150,7 +150,7 @@ func TestPriorityDecidesWhichOfTwoConcurrentRebalancesRunsFirst(t *testing.T) {
 	for where, besideStrimzi := range map[string]bool{"alone": false, "beside Strimzi": true} {
 		// Cruise Control excludes the builtin engine, and the command is not part of the operator.
 		movers := slices.DeleteFunc(allMovers(), func(m mover) bool {
-			return !m.existsIn(besideStrimzi) || m.usesCruiseControl || m.kind == moves.Command
+			return !m.existsIn(besideStrimzi) || m.usesCruiseControl || m.kind == moves.CLIRebalance
 		})
 		for _, first := range movers {
 			for _, second := range movers {
@@ -205,9 +205,9 @@ func (w *world) runPair(first, second mover, want moves.Priority) {
 		names := map[moves.Priority]string{moves.Waits: "waits for", moves.Interrupts: "interrupts", moves.RunsBeside: "runs beside"}
 		w.t.Errorf("%s %s %s, but the table says that it %s it. Events %q", second.name, names[got], first.name, names[want], w.events)
 	}
-	// The other mover may have removed the imbalance, and then KeepBalanced has nothing to report.
+	// The other mover may have removed the imbalance, and then AutoLeaderBalancing has nothing to report.
 	isDone := func(m mover) bool {
-		return !m.isWorking(w) && (m.claimsSuccess(w) || m.kind == moves.KeepBalanced) && m.goalIsMet(w)
+		return !m.isWorking(w) && (m.claimsSuccess(w) || m.kind == moves.AutoLeaderBalancing) && m.goalIsMet(w)
 	}
 	w.await("both have reached their goals", func() bool { return isDone(first) && isDone(second) })
 	w.wantNothingLeft()

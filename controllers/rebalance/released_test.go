@@ -83,7 +83,7 @@ func TestSluiceFinishesEmptyingAStrimziBrokerAfterASluiceUpgrade(t *testing.T) {
 	s, err := strimziscaling.ParseRecord(data)
 	e.must(err)
 	if !s.Running() || s.Operation.Mode != apiv1.ModeRemoveBrokers || s.Message == "" ||
-		!slices.Equal(s.Operation.Brokers, []int32{1}) || !slices.Equal(s.Known, []int32{0, 2}) {
+		!slices.Equal(s.Operation.Brokers, []int32{1}) || !slices.Equal(s.KnownBrokers, []int32{0, 2}) {
 		t.Errorf("%v is read as %+v", data, s)
 	}
 	e.scale(2)

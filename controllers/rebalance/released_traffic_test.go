@@ -111,7 +111,7 @@ func TestRebalanceRequestedByAnnotationContinuesAfterASluiceUpgrade(t *testing.T
 func TestRunningScaleDownKeepsItsDestinationBrokersAfterASluiceUpgrade(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.restoreConfigMaps("strimzi-scaling.jsonl")
-	if diff := cmp.Diff([]int32{0, 2}, e.releasedScaling().Operation.Among); diff != "" {
+	if diff := cmp.Diff([]int32{0, 2}, e.releasedScaling().Operation.EligibleBrokers); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	e.scale(2)

@@ -150,7 +150,7 @@ func TestStaleTrafficMeasurementIsDiscarded(t *testing.T) {
 	}
 	e.kafka.Fail(nil)
 	s.run(2 * time.Minute)
-	if m := e.measurements.Mean(sampledTarget); m == nil || m.Window.Length() != 2*time.Minute {
+	if m := e.measurements.LongTermMean(sampledTarget); m == nil || m.Window.Length() != 2*time.Minute {
 		t.Errorf("after the outage the mean is %v", m)
 	}
 }

@@ -315,7 +315,7 @@ func deletionStopsIt(t *testing.T, engine string) {
 		"the operator restarts": {func(e *env) { e.restart() }, time.Minute, false, "RebalanceStopped"},
 		"Kafka fails to answer once, and there was no reconciliation for long": {func(e *env) {
 			e.restart()
-			e.clock.Step(moves.UnansweredStopLimit + time.Minute)
+			e.clock.Step(moves.UnansweredStopTimeout + time.Minute)
 			e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: errors.New("unreachable")} })
 			_, _ = e.reconcile("even")
 			e.kafka.Fail(nil)
@@ -323,7 +323,7 @@ func deletionStopsIt(t *testing.T, engine string) {
 		"the Kafka is gone": {func(e *env) { e.must(e.store.Delete(e.user(), newKafka())) }, time.Second, true, ""},
 		"Kafka does not answer any more": {func(e *env) {
 			e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: errors.New("unreachable")} })
-		}, moves.UnansweredStopLimit + time.Minute, true, "RebalanceAbandoned"},
+		}, moves.UnansweredStopTimeout + time.Minute, true, "RebalanceAbandoned"},
 		// Cruise Control does not need it, but the throttles from before the run are not known any more.
 		"the proposal is gone": {func(e *env) {
 			e.restart()

@@ -167,7 +167,7 @@ func stopEndsWithoutKafka(t *testing.T, engine string) {
 		e.pass("it", time.Minute)
 		e.wantCondition("it", apiv1.RebalanceRebalancing, "", "stopping, because")
 		began := e.clock.Now()
-		if e.until("it", want); e.clock.Since(began) > moves.UnansweredStopLimit {
+		if e.until("it", want); e.clock.Since(began) > moves.UnansweredStopTimeout {
 			t.Errorf("%s takes %s", action, e.clock.Since(began))
 		}
 		e.wantWarning("it", "CleanupIncomplete", "unreachable")
@@ -215,7 +215,7 @@ func TestSluiceReleasesTheClusterLockWhenStoppingAScaleDownTimesOut(t *testing.T
 	e.must(e.reconcile())
 	e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: kafka.ErrUnreachable} })
 	e.set(apiv1.AnnotationSluiceRebalance, "")
-	for began := e.clock.Now(); e.clock.Since(began) <= moves.UnansweredStopLimit; e.kafka.Step(time.Minute) {
+	for began := e.clock.Now(); e.clock.Since(began) <= moves.UnansweredStopTimeout; e.kafka.Step(time.Minute) {
 		_ = e.reconcile()
 		if _, free := e.shared.Locks.Acquire(simulated.ClusterID, "another"); free {
 			t.Fatalf("it gives up after %s", e.clock.Since(began))

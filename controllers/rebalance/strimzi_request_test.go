@@ -276,7 +276,7 @@ func TestRebalanceRequestedByAnnotationFinishesWheneverTheOperatorCrashes(t *tes
 func TestUnapprovedProposalCannotBeExecutedByADowngradedOperator(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
-	if plan := e.configMap(ownConfigMap).Data["plan"]; kafkarebalance.ParsePlan(plan).Count > 0 {
+	if plan := e.configMap(ownConfigMap).Data["plan"]; kafkarebalance.ParsePlanLocation(plan).ConfigMapCount > 0 {
 		t.Errorf("the key plan names the proposal %s before its approval", plan)
 	}
 	e.set(apiv1.AnnotationRebalanceApprove, id)

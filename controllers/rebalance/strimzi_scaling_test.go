@@ -384,7 +384,7 @@ func TestTamperingWithAStoredProposalCannotLowerTheReplicationFactor(t *testing.
 	stored.BinaryData[partKey], err = proposal.Encode(p)
 	e.must(err)
 	sum := sha256.Sum256(stored.BinaryData[partKey])
-	status.Data["plan"] = kafkarebalance.Plan{Count: 1, Hash: hex.EncodeToString(sum[:])}.String()
+	status.Data["plan"] = kafkarebalance.PlanLocation{ConfigMapCount: 1, Hash: hex.EncodeToString(sum[:])}.String()
 	e.must(e.store.Update(e.user(), stored))
 	e.must(e.store.Update(e.user(), status))
 	e.restart()

@@ -70,8 +70,8 @@ func TestManualResyncReconcilesAllTopicsInBatchesOfTheMaximumSize(t *testing.T) 
 func TestResyncEndpointReportsTheProgressOfEachCluster(t *testing.T) {
 	e := newEnv(t, func(o *Options) { o.MaxBatchSize = 2 })
 	e.settled(3)
-	e.loop.queue.AddAfter(key{Namespace: "ns", Name: "t2"}, batch.Resync, topicplan.SettleTime)
-	e.loop.queue.Add(batch.Resync, key{Namespace: "ns", Name: "t0"})
+	e.loop.queue.AddAfter(key{Namespace: "ns", Name: "t2"}, batch.PriorityResync, topicplan.VerifyWriteDelay)
+	e.loop.queue.Add(batch.PriorityResync, key{Namespace: "ns", Name: "t0"})
 	b, err := e.loop.queue.Next(e.ctx, batch.Window{MaxSize: 2})
 	if err != nil {
 		t.Fatal(err)

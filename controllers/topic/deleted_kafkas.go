@@ -51,7 +51,7 @@ func (d *missingKafkaHandler) enqueueIfStuck(t *apiv1.KafkaTopic, unassigned boo
 	k := client.ObjectKeyFromObject(t)
 	// Strimzi's topic operator uses a finalizer with the same name, so check also that it was Sluice that added the finalizer.
 	blockedByFinalizer := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) &&
-		topicplan.OwnsFinalizer(t)
+		topicplan.FinalizerAddedBySluice(t)
 	lacksStatus := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
 	if !unassigned || !d.controller.opts.Kafkas || !blockedByFinalizer && !lacksStatus ||
 		t.Labels[apiv1.LabelCluster] == "" || !d.controller.opts.Selector.Matches(labels.Set(t.Labels)) {
@@ -62,9 +62,9 @@ func (d *missingKafkaHandler) enqueueIfStuck(t *apiv1.KafkaTopic, unassigned boo
 	d.topics[k] = t
 	d.mu.Unlock()
 	if blockedByFinalizer {
-		d.queue.Add(batch.Change, k)
+		d.queue.Add(batch.PriorityChange, k)
 	} else {
-		d.queue.AddAfter(k, batch.Change, missingKafkaDelay)
+		d.queue.AddAfter(k, batch.PriorityChange, missingKafkaDelay)
 	}
 }
 
@@ -113,7 +113,7 @@ func (d *missingKafkaHandler) handleBatch(ctx context.Context, keys []key) {
 				d.markHandled(t)
 			} else {
 				const minDelay = 0 // only the backoff delays the retry
-				d.queue.Retry(client.ObjectKeyFromObject(t), batch.Change, minDelay)
+				d.queue.Retry(client.ObjectKeyFromObject(t), batch.PriorityChange, minDelay)
 			}
 		}
 	}

@@ -164,6 +164,6 @@ func (e *env) next(from *batch.Queue[key]) (b batch.Batch[key], ready bool) {
 func (e *env) settle() {
 	e.T.Helper()
 	e.turn()
-	e.clock.Step(topicplan.SettleTime)
+	e.clock.Step(topicplan.VerifyWriteDelay)
 	e.turn()
 }

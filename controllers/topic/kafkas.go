@@ -102,7 +102,7 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 	}
 	decision, managedElsewhere := decideAction(kafka, r.controller.matchesExternalCluster(k), podSets)
 	if decision != leaveToOtherManager {
-		r.reportedEvents.End(k) // if another manager takes the topics again later, that gets a new Event
+		r.reportedEvents.Forget(k) // if another manager takes the topics again later, that gets a new Event
 	}
 	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
 	return result, nil

@@ -104,7 +104,7 @@ func TestDeletionGivesUpOnlyWhenKafkaIsUnreachableForTenMinutesStraight(t *testi
 			e.Create(aTopic("orders"))
 			e.turn()
 			e.kafka.Unreachable = unreachable
-			e.loop.queue.Add(batch.Resync, e.loop.index.Keys()...)
+			e.loop.queue.Add(batch.PriorityResync, e.loop.index.Keys()...)
 			e.unreachableFor(9 * time.Minute)
 			breakIt(e)
 			e.Delete("orders")

@@ -60,7 +60,7 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 		return forgetDeletedKafka, nil
 	case operator == effective.Strimzi && !annotatedForSluice:
 		return returnToStrimzi, nil
-	case operator == effective.Nobody:
+	case operator == effective.NoKnownOperator:
 		return removeFinalizers, nil
 	case external:
 		// The KafkaTopics could be meant for either the Kafka or the external cluster. The external cluster wins, for two reasons:

@@ -22,7 +22,7 @@ func (l *loop) resync(ctx context.Context) {
 			chunks = [][]key{nil} // no topics: still wait for one interval
 		}
 		for _, chunk := range chunks {
-			l.queue.Add(batch.Resync, chunk...)
+			l.queue.Add(batch.PriorityResync, chunk...)
 			if l.sleep(ctx, interval/time.Duration(len(chunks))) != nil {
 				return
 			}

@@ -97,8 +97,8 @@ func (t topicOwnership) wasManagedBySluice(topic metav1.Object) bool {
 	if !t.selector.Matches(labels.Set(topic.GetLabels())) {
 		return false
 	}
-	if m := t.operatorByCluster[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != effective.Nobody {
+	if m := t.operatorByCluster[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != effective.NoKnownOperator {
 		return m == effective.Sluice
 	}
-	return topicplan.OwnsFinalizer(&apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: topic.GetManagedFields()}})
+	return topicplan.FinalizerAddedBySluice(&apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: topic.GetManagedFields()}})
 }

@@ -25,7 +25,7 @@ type warningKey struct {
 // recordEvents records an Event for each new warning of a cluster, and forgets the warnings that have stopped applying. A
 // warning with a delay (its field After) is recorded only once it has applied for that long. recordEvents returns the time until the
 // next delayed warning is due, or zero if there is none.
-func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster, warnings []volumerestarts.Note) (next time.Duration) {
+func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster, warnings []volumerestarts.Warning) (next time.Duration) {
 	stillApplies := map[warningKey]bool{}
 	for _, n := range warnings {
 		owner, ok := observed.Object(n.Owner).(client.Object)
@@ -45,7 +45,7 @@ func (r *reconciler) recordEvents(k clusterKey, observed *volumerestarts.Cluster
 		}
 	}
 	// Forget the warnings that have stopped applying, so that they are reported again if they recur.
-	r.reportedWarnings.EndFunc(func(s warningKey) bool { return s.cluster == k && !stillApplies[s] })
+	r.reportedWarnings.ForgetFunc(func(s warningKey) bool { return s.cluster == k && !stillApplies[s] })
 	maps.DeleteFunc(r.warningSince, func(s warningKey, _ time.Time) bool { return s.cluster == k && !stillApplies[s] })
 	return next
 }

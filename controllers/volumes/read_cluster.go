@@ -100,7 +100,7 @@ func (g clusterReader) readPods(ctx context.Context, k clusterKey, observed *vol
 				ctrl.LoggerFrom(ctx).Info("Ignoring a pod whose entry in its StrimziPodSet cannot be read",
 					"podSet", set.GetName(), "index", j, "pod", name, "reason", err.Error())
 			}
-			p := volumerestarts.Pod{Name: name, Entry: desiredPod, Set: set.GetName()}
+			p := volumerestarts.Pod{Name: name, DesiredPod: desiredPod, Set: set.GetName()}
 			if existing := podsByName[name]; existing != nil && isOwnedByPodSet(existing, set) {
 				p.Live = existing
 			} else {

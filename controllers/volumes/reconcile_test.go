@@ -151,7 +151,7 @@ func TestOtherPodsAreStillReadWhenAStrimziPodSetEntryIsInvalid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(observed.Pods) != 3 || observed.Pods[0].Entry != nil || observed.Pods[0].Live == nil || observed.Pods[1].Entry != nil || observed.Pods[2].Entry == nil {
+	if len(observed.Pods) != 3 || observed.Pods[0].DesiredPod != nil || observed.Pods[0].Live == nil || observed.Pods[1].DesiredPod != nil || observed.Pods[2].DesiredPod == nil {
 		t.Errorf("pods %+v", observed.Pods)
 	}
 }

@@ -28,14 +28,14 @@ func isStaleWrite(err error) bool { return apierrors.IsConflict(err) || apierror
 func (r *reconciler) apply(ctx context.Context, k clusterKey, observed *volumerestarts.Cluster, d volumerestarts.Decision) error {
 	log := ctrl.LoggerFrom(ctx)
 	// Each update has the new value of one owner's annotation: the restarts of its pods that are in progress or did not help.
-	for _, update := range d.Records {
+	for _, update := range d.RestartAnnotations {
 		owner, ok := observed.Object(update.Owner).(client.Object)
 		if !ok {
 			continue
 		}
-		log.Info("Recording restarts", "owner", update.Owner.Kind+"/"+update.Owner.Name, "record", update.Record.String())
+		log.Info("Recording restarts", "owner", update.Owner.Kind+"/"+update.Owner.Name, "record", update.Restarts.String())
 		var value any // null removes the annotation
-		if text := update.Record.String(); text != "" {
+		if text := update.Restarts.String(); text != "" {
 			value = text
 		}
 		if err := r.annotate(ctx, owner, apiv1.AnnotationVolumeRestarts, value); err != nil {

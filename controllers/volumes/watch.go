@@ -52,7 +52,7 @@ func (c *Controller) newPodCache(podSetGVK schema.GroupVersionKind) (cache.Cache
 	if err != nil {
 		return nil, err
 	}
-	// labelled.Stub is the transform that reduces a pod to those fields. The package labelled caches objects that are selected by
+	// labelled.StripContents is the transform that reduces a pod to those fields. The package labelled caches objects that are selected by
 	// their labels.
 	return cache.New(c.config, cache.Options{
 		HTTPClient:  c.httpClient,
@@ -60,7 +60,7 @@ func (c *Controller) newPodCache(podSetGVK schema.GroupVersionKind) (cache.Cache
 		Mapper:      c.mapper,
 		NewInformer: newInformer,
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Pod{}:          {Label: labels.NewSelector().Add(*componentRequirement), Transform: labelled.Stub},
+			&corev1.Pod{}:          {Label: labels.NewSelector().Add(*componentRequirement), Transform: labelled.StripContents},
 			newPodSet(podSetGVK):   {Transform: stripPodSet},
 			newNamespaceMetadata(): {Transform: stripMetadata},
 		},

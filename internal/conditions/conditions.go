@@ -15,26 +15,26 @@ func True(conditionType, reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: conditionType, Status: "True", Reason: reason, Message: message}
 }
 
-// Unready returns a Ready condition with the status False. By itself, it means that work is still in progress. A failure is
-// reported with a separate condition of the type NotReady, which WithFault adds.
-func Unready(reason, message string) apiv1.Condition {
+// ReadyFalse returns a Ready condition with the status False. By itself, it means that work is still in progress. A failure is
+// reported with a separate condition of the type NotReady, which WithNotReadyAndStalled adds.
+func ReadyFalse(reason, message string) apiv1.Condition {
 	return apiv1.Condition{Type: apiv1.ConditionReady, Status: "False", Reason: reason, Message: message}
 }
 
-// WithFault marks a problem that will not resolve by itself. It appends the conditions NotReady and Stalled, with the reason
+// WithNotReadyAndStalled marks a problem that will not resolve by itself. It appends the conditions NotReady and Stalled, with the reason
 // and message of all[0]. Both are needed, because Argo CD reads only NotReady, and Flux reads only Stalled.
-func WithFault(all []apiv1.Condition) []apiv1.Condition {
+func WithNotReadyAndStalled(all []apiv1.Condition) []apiv1.Condition {
 	return append(all, True(apiv1.ConditionNotReady, all[0].Reason, all[0].Message), True(apiv1.ConditionStalled, all[0].Reason, all[0].Message))
 }
 
-// WithoutFault undoes WithFault.
+// WithoutFault undoes WithNotReadyAndStalled.
 func WithoutFault(all []apiv1.Condition) []apiv1.Condition {
 	return slices.DeleteFunc(slices.Clone(all), func(c apiv1.Condition) bool {
 		return c.Type == apiv1.ConditionNotReady || c.Type == apiv1.ConditionStalled
 	})
 }
 
-// HasFault reports whether WithFault was applied to the conditions.
+// HasFault reports whether WithNotReadyAndStalled was applied to the conditions.
 func HasFault(all []apiv1.Condition) bool {
 	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionStalled })
 }
@@ -45,12 +45,12 @@ func ByReason(c apiv1.Condition) string { return c.Reason }
 // ByMessage tells warnings apart by their message. Pass it to Replace if several warnings may have the same reason.
 func ByMessage(c apiv1.Condition) string { return c.Message }
 
-// Replace sets LastTransitionTime in next, the conditions that are about to replace the current conditions of a resource, and
+// SetTransitionTimes sets LastTransitionTime in next, the conditions that are about to replace the current conditions of a resource, and
 // returns next. A condition whose status is unchanged keeps its time. Every other condition gets the time now.
 //
 // Conditions are matched by type. All warnings have the same type, so two warnings match only if identity (ByReason or
 // ByMessage) also returns the same string for both.
-func Replace(current, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
+func SetTransitionTimes(current, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
 	for i, c := range next {
 		unchangedIndex := slices.IndexFunc(current, func(b apiv1.Condition) bool {
 			return b.Type == c.Type && b.Status == c.Status && b.LastTransitionTime != "" &&

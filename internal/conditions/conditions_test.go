@@ -33,7 +33,7 @@ func TestLastTransitionTimeChangesOnlyWithTheStatus(t *testing.T) {
 		"the same message":           {conditions.True("Warning", "A", "a"), conditions.ByMessage, then},
 	} {
 		at := time.Date(2026, 1, 2, 4, 4, 5, 0, time.FixedZone("", 3600))
-		if got := conditions.Replace(before, []apiv1.Condition{tc.next}, tc.identity, at)[0].LastTransitionTime; got != tc.want {
+		if got := conditions.SetTransitionTimes(before, []apiv1.Condition{tc.next}, tc.identity, at)[0].LastTransitionTime; got != tc.want {
 			t.Errorf("%s: got %s, want %s", name, got, tc.want)
 		}
 	}

@@ -24,7 +24,7 @@ const (
 	ErrNotReady        Error = "Cruise Control does not have enough load samples yet; if this lasts, check the metrics reporter of the brokers"
 	ErrBusy            Error = "Cruise Control is busy with another execution"
 	ErrTooManyRequests Error = "Cruise Control has too many open requests; if this lasts, raise its max.active.user.tasks"
-	ErrForgotten       Error = "Cruise Control no longer knows the request, which will be sent again"
+	ErrUnknownTask     Error = "Cruise Control no longer knows the request, which will be sent again"
 	ErrUnknownBroker   Error = "Cruise Control does not know a broker"
 	ErrRefused         Error = "Cruise Control refuses the request"
 )
@@ -46,7 +46,7 @@ var errorPatterns = []struct {
 	{regexp.MustCompile(`already \d+ active user tasks`), ErrTooManyRequests},
 	// A poll sends its task ID in the header User-Task-ID. Cruise Control calls that header unexpected if it does not know
 	// the ID, for example after a restart.
-	{regexp.MustCompile(`Unexpected header `), ErrForgotten},
+	{regexp.MustCompile(`Unexpected header `), ErrUnknownTask},
 	{regexp.MustCompile(`Broker [\[\]\d, ]+ does not exist`), ErrUnknownBroker},
 	{regexp.MustCompile(`(IllegalArgument|OptimizationFailure|PatternSyntax)Exception:|Unable to change replication factor|` +
 		`no topic in cluster matching|already have target replication factor`), ErrRefused},

@@ -113,7 +113,7 @@ type BrokerLoad struct {
 
 // Submit sends a request. For a new request, task is empty. To poll for the result, send the identical request again with the
 // ID from Result.Task. Cruise Control then starts nothing, and returns the result of that task. If it does not know the task
-// anymore, the error is ErrForgotten.
+// anymore, the error is ErrUnknownTask.
 func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, error) {
 	body, err := r.body()
 	if err != nil {

@@ -112,7 +112,7 @@ func (b batch[T, A]) oneAnswerPerItem(part []T, answers map[string]A) map[string
 	for _, item := range part {
 		name := b.name(item)
 		if itemAnswers[name] = answers[name]; isUnanswered(item) {
-			itemAnswers[name] = b.answerFromError(fmt.Errorf("%s %s: %w", b.op.verb, b.op.describeItem(name), ErrNotAnswered))
+			itemAnswers[name] = b.answerFromError(fmt.Errorf("%s %s: %w", b.op.verb, b.op.describeItem(name), ErrUnusableResponse))
 		}
 	}
 	return itemAnswers

@@ -230,7 +230,7 @@ func TestBatchOfTopicChangesAttributesEachErrorToTheRightTopic(t *testing.T) {
 		"a topic that the answer lacks is not taken for done": {
 			records:      []int{1, 1},
 			answer:       func([]string) (map[string]error, error) { return map[string]error{"t1": nil, "t9": nil}, nil },
-			wantErrs:     map[string]error{"t0": ErrNotAnswered},
+			wantErrs:     map[string]error{"t0": ErrUnusableResponse},
 			wantRequests: []string{"t0 t1"},
 		},
 		"no controller is a failure of the call": {

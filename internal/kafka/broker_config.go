@@ -71,7 +71,7 @@ func describeBrokerResource(
 		return nil, err
 	}
 	if len(resp.Resources) != 1 || resp.Resources[0].ResourceName != resource.ResourceName {
-		return nil, ErrNotAnswered
+		return nil, ErrUnusableResponse
 	}
 	r := &resp.Resources[0]
 	if err := op.errorOf(brokerResourceLabel(resource.ResourceName), status{code: r.ErrorCode, message: r.ErrorMessage}); err != nil {
@@ -153,7 +153,7 @@ func alterBrokerConfigs(ctx context.Context, requestor kmsg.Requestor, name stri
 		return err
 	}
 	if len(resp.Resources) != 1 || resp.Resources[0].ResourceName != name {
-		return ErrNotAnswered
+		return ErrUnusableResponse
 	}
 	r := &resp.Resources[0]
 	return op.errorOf(brokerResourceLabel(name), status{
@@ -206,7 +206,7 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 			break // the other brokers would return the same error
 		}
 	}
-	return nil, fmt.Errorf("read options of a broker: %w", cmp.Or(err, ErrNotAnswered))
+	return nil, fmt.Errorf("read options of a broker: %w", cmp.Or(err, ErrUnusableResponse))
 }
 
 // OptionsOfBrokers is like BrokerOptions, but asks every unfenced broker. It returns each broker's configs, or its error, by
@@ -218,7 +218,7 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 	if err != nil {
 		return nil, fmt.Errorf("read the brokers' configs: %w", err)
 	}
-	return observed.AskEach(brokers, func(broker int32) observed.Value[map[string]string] {
+	return observed.MapConcurrently(brokers, func(broker int32) observed.Value[map[string]string] {
 		var values map[string]string
 		err := c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) (err error) {
 			requestor.skipMetrics = true

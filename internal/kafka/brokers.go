@@ -74,7 +74,7 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 // comes from an unsupported Kafka version, or if it is empty because the broker has just started.
 func (c *Client) checkBrokerList(ctx context.Context, resp *kmsg.DescribeClusterResponse) error {
 	if c.allowedHosts != nil && len(resp.Brokers) > transport.MaxBrokers {
-		return fmt.Errorf("%w: a broker lists more than %d brokers", ErrNotAnswered, transport.MaxBrokers)
+		return fmt.Errorf("%w: a broker lists more than %d brokers", ErrUnusableResponse, transport.MaxBrokers)
 	}
 	if resp.Version >= firstVersionWithFencedBrokers {
 		return nil
@@ -125,7 +125,7 @@ func (c *Client) ClusterID(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("read the cluster's ID: %w", err)
 	}
 	if resp.ClusterID == nil || *resp.ClusterID == "" {
-		return "", fmt.Errorf("read the cluster's ID: %w: the response has no ID: connect to brokers that run Kafka 0.10.1 or newer", ErrNotAnswered)
+		return "", fmt.Errorf("read the cluster's ID: %w: the response has no ID: connect to brokers that run Kafka 0.10.1 or newer", ErrUnusableResponse)
 	}
 	checkAddress := c.newAddressCheck(ctx)
 	for _, b := range resp.Brokers {

@@ -108,7 +108,7 @@ func TestFeaturesReturnsTheFinalizedFeatureLevels(t *testing.T) {
 			finalized: []kmsg.ApiVersionsResponseFinalizedFeature{level("eligible.leader.replicas.version", 1), level("metadata.version", 29)},
 			want:      observed.Features{MetadataVersion: "4.2-IV1", MetadataLevel: 29, EligibleLeaderReplicas: true},
 		},
-		"a broker that knows of none yet": {wantErr: kafka.ErrNotAnswered},
+		"a broker that knows of none yet": {wantErr: kafka.ErrUnusableResponse},
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)

@@ -185,7 +185,7 @@ func (c *Client) configureSecurity(s security.Config, hosts transport.Hosts) err
 	if s.SASL == nil {
 		return nil
 	}
-	if c.saslMechanism, err = transport.Login(*s.SASL, timeout); err != nil {
+	if c.saslMechanism, err = transport.NewMechanism(*s.SASL, timeout); err != nil {
 		return fmt.Errorf("SASL: %w", err)
 	}
 	c.kgoOptions = append(c.kgoOptions, kgo.SASL(c.saslMechanism))

@@ -311,8 +311,8 @@ func TestQuotaErrorsReportHowLongToWait(t *testing.T) {
 		t.Fatalf("%v, %v", err, created)
 	}
 	late := created["later"].Err
-	if !errors.Is(late, kafka.ErrThrottled) || !kafka.IsRetriable(late) || kafka.Wait(late) != 700*time.Millisecond {
-		t.Errorf("got %v, to wait %s", late, kafka.Wait(late))
+	if !errors.Is(late, kafka.ErrThrottled) || !kafka.IsRetriable(late) || kafka.RetryDelay(late) != 700*time.Millisecond {
+		t.Errorf("got %v, to wait %s", late, kafka.RetryDelay(late))
 	}
 }
 
@@ -332,11 +332,11 @@ func TestTopicMissingFromAResponseIsNotTreatedAsNonexistent(t *testing.T) {
 		return nil, nil, false
 	})
 	seen, err := c.DescribeTopics(t.Context(), []string{"t"})
-	if err != nil || !errors.Is(seen["t"].Err, kafka.ErrNotAnswered) {
+	if err != nil || !errors.Is(seen["t"].Err, kafka.ErrUnusableResponse) {
 		t.Errorf("described: %v, %v", seen, err)
 	}
 	configs, err := c.DescribeTopicConfigs(t.Context(), []string{"t"})
-	if err != nil || !errors.Is(configs["t"].Err, kafka.ErrNotAnswered) {
+	if err != nil || !errors.Is(configs["t"].Err, kafka.ErrUnusableResponse) {
 		t.Errorf("configs: %v, %v", configs, err)
 	}
 }

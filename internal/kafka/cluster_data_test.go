@@ -60,7 +60,7 @@ func TestClientIncludesOngoingReassignmentsWhenReadingAllPartitions(t *testing.T
 			shown:  []partition{{topic: "b", leader: 1, replicas: []int32{1}, isr: []int32{1}}},
 			moving: []reassignment{{topic: "a", partition: 3, replicas: []int32{1, 4}, adding: []int32{4}}},
 			want: []observed.Partition{
-				{Topic: "a", ID: 3, Leader: -1, Replicas: []int32{1, 4}, Adding: []int32{4}, Unlisted: true},
+				{Topic: "a", ID: 3, Leader: -1, Replicas: []int32{1, 4}, Adding: []int32{4}, MissingFromMetadata: true},
 				{Topic: "b", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", Leader: 1, Replicas: []int32{1}, InSync: []int32{1}},
 			},
 		},
@@ -161,7 +161,7 @@ func TestLogDirsReportsTheStateOfEachDirectory(t *testing.T) {
 			dirs: []kmsg.DescribeLogDirsResponseDir{dir("/a", kerr.KafkaStorageError.Code), dir("/b", 0, 1)},
 			want: []observed.LogDir{{Path: "/a", Total: -1, Usable: -1, Offline: true}, {Path: "/b", Replicas: 1, Bytes: 1, Total: -1, Usable: -1}},
 		},
-		"no directory is no answer": {wantErr: kafka.ErrNotAnswered},
+		"no directory is no answer": {wantErr: kafka.ErrUnusableResponse},
 		"not allowed":               {code: kerr.ClusterAuthorizationFailed.Code, wantErr: kafka.ErrAuthorization},
 		"one that fails otherwise":  {dirs: []kmsg.DescribeLogDirsResponseDir{dir("/a", kerr.ClusterAuthorizationFailed.Code)}, wantErr: kafka.ErrAuthorization},
 	} {
@@ -212,7 +212,7 @@ func TestBrokerConfigsAreReadWithTheirSynonyms(t *testing.T) {
 		"ssl.key.password": {Sensitive: true, ReadOnly: true},
 		"log.retention.ms": {Value: "5", Synonyms: []observed.ConfigSynonym{
 			{Name: "log.retention.ms", Value: "5", Source: observed.SourceBroker},
-			{Name: "log.retention.hours", Value: "168", Source: observed.SourceKafka},
+			{Name: "log.retention.hours", Value: "168", Source: observed.SourceKafkaDefault},
 			{Name: "log.retention.ms", Source: observed.SourceStatic},
 		}},
 	}
@@ -299,7 +299,7 @@ func TestMinInSyncReplicasReturnsTheTopicsValueOrTheDefault(t *testing.T) {
 	if diff := cmp.Diff(map[string]int{"seen": 3}, got); diff != "" {
 		t.Errorf("what could be read (-want +got):\n%s", diff)
 	}
-	if !errors.Is(err, kafka.ErrNotAnswered) || !strings.Contains(err.Error(), "2 of 3") {
+	if !errors.Is(err, kafka.ErrUnusableResponse) || !strings.Contains(err.Error(), "2 of 3") {
 		t.Errorf("what could not: %v", err)
 	}
 }

@@ -63,11 +63,11 @@ func (c *Client) classifyError(ctx context.Context, err, previousErr error) erro
 // or ErrTLS are returned as they are, and so are errors that have nothing to do with the connection.
 func (c *Client) classifyConnectionError(err error) error {
 	firstReadErr, closedAtFirstRead := errors.AsType[*kgo.ErrFirstReadEOF](err)
-	if closedAtFirstRead && NotConnected(firstReadErr.Unwrap()) {
+	if closedAtFirstRead && IsConnectionFailure(firstReadErr.Unwrap()) {
 		// The error from Sluice's dialer is more precise than the error that franz-go wraps around it.
 		return firstReadErr.Unwrap()
 	}
-	if NotConnected(err) {
+	if IsConnectionFailure(err) {
 		return err
 	}
 	if closedAtFirstRead {

@@ -85,8 +85,8 @@ var (
 	ErrForeignAddress = transport.ErrForeignAddress
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = transport.ErrUnreachable
-	// ErrNotAnswered means that Kafka's response is incomplete or implausible, so the requested information is unknown.
-	ErrNotAnswered = transport.ErrNotAnswered
+	// ErrUnusableResponse means that Kafka's response is incomplete or implausible, so the requested information is unknown.
+	ErrUnusableResponse = transport.ErrUnusableResponse
 	// ErrClosed means that the client was closed.
 	ErrClosed = transport.ErrClosed
 )
@@ -164,7 +164,7 @@ func IsRetriable(err error) bool {
 		return e.isRetriable()
 	}
 	for _, retriable := range []error{
-		ErrTimeout, ErrUnreachable, ErrAuthentication, ErrTLS, ErrNotController, ErrNotAnswered, ErrClosed, context.Canceled, context.DeadlineExceeded,
+		ErrTimeout, ErrUnreachable, ErrAuthentication, ErrTLS, ErrNotController, ErrUnusableResponse, ErrClosed, context.Canceled, context.DeadlineExceeded,
 	} {
 		if errors.Is(err, retriable) {
 			return true
@@ -173,13 +173,13 @@ func IsRetriable(err error) bool {
 	return false
 }
 
-// NotConnected reports whether no connection could be made: ErrUnreachable, ErrAuthentication
+// IsConnectionFailure reports whether no connection could be made: ErrUnreachable, ErrAuthentication
 // or ErrTLS.
-func NotConnected(err error) bool { return transport.NotConnected(err) }
+func IsConnectionFailure(err error) bool { return transport.IsConnectionFailure(err) }
 
-// Wait returns how long Kafka asks the client to wait after this error; zero if it does
+// RetryDelay returns how long Kafka asks the client to wait after this error; zero if it does
 // not.
-func Wait(err error) time.Duration {
+func RetryDelay(err error) time.Duration {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Wait
 	}

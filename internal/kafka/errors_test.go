@@ -47,7 +47,7 @@ func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 		ErrUnknownTopic, ErrTopicExists, ErrTopicDeletionDisabled, ErrAuthorization, ErrAuthentication, ErrInvalidPartitions,
 		ErrInvalidReplicationFactor, ErrInvalidTopic, ErrInvalidConfig, ErrInvalidRequest, ErrPolicyViolation, ErrThrottled,
 		ErrBrokerNotRegistered, ErrInvalidUpdateVersion, ErrFeatureUpdateFailed, ErrUnsupportedVersion,
-		ErrTimeout, ErrNotController, ErrUnreachable, ErrTLS, ErrNotAnswered, ErrClosed,
+		ErrTimeout, ErrNotController, ErrUnreachable, ErrTLS, ErrUnusableResponse, ErrClosed,
 	}
 	op := operation{verb: "create", requiredACL: "CREATE on the topic"}
 	for name, test := range tests {
@@ -96,16 +96,16 @@ func TestErrorIncludesTheExplanationThatTheBrokerSent(t *testing.T) {
 
 func TestOnlyQuotaErrorsCarryAThrottleTime(t *testing.T) {
 	throttled := operation{}.itemError("t", status{code: kerr.ThrottlingQuotaExceeded.Code, throttleMillis: 1500})
-	if got := Wait(fmt.Errorf("somewhere: %w", throttled)); got != 1500*time.Millisecond {
+	if got := RetryDelay(fmt.Errorf("somewhere: %w", throttled)); got != 1500*time.Millisecond {
 		t.Errorf("throttled: %s", got)
 	}
 	// The throttle of a response says nothing about a topic that failed for
 	// another reason.
 	invalid := operation{}.itemError("t", status{code: kerr.InvalidConfig.Code, throttleMillis: 1500})
-	if got := Wait(invalid); got != 0 {
+	if got := RetryDelay(invalid); got != 0 {
 		t.Errorf("invalid: %s", got)
 	}
-	if got := Wait(errors.New("other")); got != 0 {
+	if got := RetryDelay(errors.New("other")); got != 0 {
 		t.Errorf("other: %s", got)
 	}
 }
@@ -119,7 +119,7 @@ func TestIsRetriableClassifiesErrorsWithoutAKafkaCode(t *testing.T) {
 		"not logged in":         {err: ErrAuthentication, want: true},
 		"not trusted":           {err: ErrTLS, want: true},
 		"timeout":               {err: ErrTimeout, want: true},
-		"not answered":          {err: ErrNotAnswered, want: true},
+		"not answered":          {err: ErrUnusableResponse, want: true},
 		"all are passive":       {err: ErrNotController, want: true},
 		"closed":                {err: ErrClosed, want: true},
 		"the caller gave up":    {err: context.Canceled, want: true},

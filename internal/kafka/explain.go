@@ -35,7 +35,7 @@ func (e explainedError) Unwrap() error { return e.cause }
 // to fix the connection. Other errors, and nil, are returned unchanged.
 func Explain(err error) error {
 	request, ok := errors.AsType[*requestError](err)
-	if !ok || !NotConnected(request) && !errors.Is(request, ErrTimeout) {
+	if !ok || !IsConnectionFailure(request) && !errors.Is(request, ErrTimeout) {
 		return err
 	}
 	// Keep any text that a caller appended after the cause, such as a suggested next step.

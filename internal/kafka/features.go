@@ -52,7 +52,7 @@ func (c *Client) Features(ctx context.Context) (observed.Features, error) {
 		if _, usesZooKeeper := newestVersions(resp)[kmsg.UpdateMetadata]; usesZooKeeper && c.allowKafka3 {
 			return observed.Features{}, nil
 		}
-		return observed.Features{}, fmt.Errorf("read the features: %w: the broker knows no finalized %s", ErrNotAnswered, featureMetadata)
+		return observed.Features{}, fmt.Errorf("read the features: %w: the broker knows no finalized %s", ErrUnusableResponse, featureMetadata)
 	}
 	var known bool
 	if f.MetadataVersion, known = configdef.MetadataVersionAt(f.MetadataLevel); !known {

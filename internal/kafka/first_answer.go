@@ -16,9 +16,9 @@ const (
 
 // readFromAnyBroker makes a small read that any broker can answer, and returns the first result. Usually the first broker
 // answers. Otherwise, another attempt starts at a different broker after each hedgeDelay, while the earlier attempts keep
-// waiting. If the context pins the read to one broker (observed.WithSource), only that broker is asked.
+// waiting. If the context pins the read to one broker (observed.WithPinnedBroker), only that broker is asked.
 func readFromAnyBroker[T any](ctx context.Context, c *Client, ask func(context.Context, sender) (T, error)) (T, error) {
-	if _, pinned := observed.Source(ctx); pinned {
+	if _, pinned := observed.PinnedBroker(ctx); pinned {
 		return ask(ctx, c.anyBrokerSender())
 	}
 	startIndex := c.brokerRotation.Add(1)

@@ -49,7 +49,7 @@ func TestClientReadsFromTheBrokerThatTheCallerChose(t *testing.T) {
 	})
 	c, _ := newClient(t, patience, embedded.Bootstrap()[0])
 	for _, source := range []int32{2, 2, 0, 1} {
-		if r, err := c.DescribeCluster(observed.WithSource(t.Context(), source)); err != nil || r.Brokers[0].ID != source {
+		if r, err := c.DescribeCluster(observed.WithPinnedBroker(t.Context(), source)); err != nil || r.Brokers[0].ID != source {
 			t.Errorf("from broker %d: %+v, %v", source, r, err)
 		}
 	}

@@ -32,7 +32,7 @@ var groupRequests = []groupRequest{
 	{nonEmptyGroupsOfType("consumer"), readConsumerAssignments},
 	{nonEmptyGroupsOfType("share"), readShareAssignments},
 	{nonEmptyGroupsOfType("streams"), readStreamsAssignments},
-	{func(g observed.ListedGroup) bool { return g.Type == "share" && g.WithShareOffsets }, readShareOffsets},
+	{func(g observed.ListedGroup) bool { return g.Type == "share" && g.ShareOffsetsRequested }, readShareOffsets},
 }
 
 // nonEmptyGroupsOfType returns a filter for the groups of one type that have members.
@@ -54,7 +54,7 @@ func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observe
 }
 
 // DescribeGroups reads the members and committed offsets of groups from the broker that coordinates them. Pass at most
-// observed.GroupsAtOnce groups. Each group succeeds or fails independently.
+// observed.MaxGroupsPerRequest groups. Each group succeeds or fails independently.
 func (c *Client) DescribeGroups(ctx context.Context, broker int32, listed []observed.ListedGroup) []observed.Group {
 	groups := make([]observed.Group, len(listed))
 	for i := range listed {
@@ -109,7 +109,7 @@ func (c *Client) sendGroupRequest(ctx context.Context, broker int32, request gro
 	for _, g := range groups {
 		a, answered := answers[g.Name]
 		if !answered {
-			a.Err = fmt.Errorf("describe %s: %w", describeGroupOp.describeItem(g.Name), cmp.Or(err, ErrNotAnswered))
+			a.Err = fmt.Errorf("describe %s: %w", describeGroupOp.describeItem(g.Name), cmp.Or(err, ErrUnusableResponse))
 		}
 		for _, m := range a.Members {
 			g.Members, a.Assigned = append(g.Members, m), append(a.Assigned, m.Assigned...)

@@ -64,7 +64,7 @@ func newestVersions(resp *kmsg.ApiVersionsResponse) map[kmsg.Key]int16 {
 
 // errBrokerJustStarted means that a response lists no brokers. With ZooKeeper, a broker answers before the controller has
 // sent it any metadata, as if the cluster were empty (ZkMetadataCache).
-var errBrokerJustStarted = fmt.Errorf("%w: the broker knows no brokers yet, because it has just started", ErrNotAnswered)
+var errBrokerJustStarted = fmt.Errorf("%w: the broker knows no brokers yet, because it has just started", ErrUnusableResponse)
 
 // checkKafka3Metadata returns an error if a Metadata response for all topics is not a safe basis for moving replicas.
 func checkKafka3Metadata(resp *kmsg.MetadataResponse) error {

@@ -79,7 +79,7 @@ func TestReadsFailWhenAKafka3BrokerReturnsEmptyMetadata(t *testing.T) {
 	c := kafka3Client(t, embedded)
 	_, brokers := c.DescribeCluster(t.Context())
 	_, partitions := c.Partitions(t.Context())
-	if !errors.Is(brokers, kafka.ErrNotAnswered) || !errors.Is(partitions, kafka.ErrNotAnswered) {
+	if !errors.Is(brokers, kafka.ErrUnusableResponse) || !errors.Is(partitions, kafka.ErrUnusableResponse) {
 		t.Errorf("the brokers: %v; the partitions: %v", brokers, partitions)
 	}
 }

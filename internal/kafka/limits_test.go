@@ -96,7 +96,7 @@ func TestResponseThatWouldExhaustTheOperatorsMemoryIsRefused(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			_, err = c.ClusterID(t.Context())
 			runtime.ReadMemStats(&after)
-			if !errors.Is(err, kafka.ErrNotAnswered) || !strings.Contains(err.Error(), test.want) {
+			if !errors.Is(err, kafka.ErrUnusableResponse) || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got %v, want an answer that is refused: %s", err, test.want)
 			}
 			if mib := (after.TotalAlloc - before.TotalAlloc) >> 20; mib > 10 {
@@ -173,7 +173,7 @@ func TestResponseWithTooManyReplicasForAPartitionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	if _, err := c.DescribeTopics(t.Context(), []string{"orders"}); !errors.Is(err, kafka.ErrNotAnswered) || !strings.Contains(err.Error(), "100000 replicas") {
+	if _, err := c.DescribeTopics(t.Context(), []string{"orders"}); !errors.Is(err, kafka.ErrUnusableResponse) || !strings.Contains(err.Error(), "100000 replicas") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -51,7 +51,7 @@ func describeLogDirs(ctx context.Context, broker int32, requestor sender, listRe
 	// Each broker has at least one log directory. An empty list is how Kafka refuses the request before version 3 of
 	// DescribeLogDirs, which has no error code for that.
 	if len(resp.Dirs) == 0 {
-		return nil, ErrNotAnswered
+		return nil, ErrUnusableResponse
 	}
 	out := make([]observed.LogDir, len(resp.Dirs))
 	for i := range resp.Dirs {
@@ -165,7 +165,7 @@ func alterReplicaLogDirs(ctx context.Context, requestor sender, dirs map[observe
 		name := partitionName(p.Topic, p.Partition)
 		answer, ok := answers[name]
 		if !ok {
-			answer = fmt.Errorf("%s %s: %w", op.verb, op.describeItem(name), ErrNotAnswered)
+			answer = fmt.Errorf("%s %s: %w", op.verb, op.describeItem(name), ErrUnusableResponse)
 		}
 		out[p] = answer
 	}

@@ -66,7 +66,7 @@ func (c *Client) allPartitions(ctx context.Context) ([]observed.Partition, error
 	partitionCount, brokerIDCount := 0, 0
 	for i := range resp.Topics {
 		if resp.Topics[i].Topic == nil {
-			return nil, fmt.Errorf("%w: a topic has no name", ErrNotAnswered)
+			return nil, fmt.Errorf("%w: a topic has no name", ErrUnusableResponse)
 		}
 		partitionCount += len(resp.Topics[i].Partitions)
 		for j := range resp.Topics[i].Partitions {
@@ -146,9 +146,9 @@ func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string
 func (c *Client) allReassignments(ctx context.Context) ([]observed.Partition, error) {
 	const subject = "the reassignments in flight"
 	op := operation{verb: "list", requiredACL: "DESCRIBE on the cluster"}
-	// Ignore any broker that the context pins reads to (observed.WithSource). The controller's answer is the same through
+	// Ignore any broker that the context pins reads to (observed.WithPinnedBroker). The controller's answer is the same through
 	// every broker, and the pinned broker may have just lost its connection to the controllers.
-	resp, err := readFromAnyBroker(observed.WithoutSource(ctx), c, func(
+	resp, err := readFromAnyBroker(observed.WithoutPinnedBroker(ctx), c, func(
 		ctx context.Context, requestor sender,
 	) (*kmsg.ListPartitionReassignmentsResponse, error) {
 		req := kmsg.NewPtrListPartitionReassignmentsRequest()
@@ -185,7 +185,7 @@ func mergeReassignments(partitions, reassigning []observed.Partition) []observed
 	for _, m := range reassigning {
 		i, ok := observed.SearchPartition(partitions[:listedCount], m.Key())
 		if !ok {
-			m.Unlisted = true
+			m.MissingFromMetadata = true
 			partitions = append(partitions, m)
 			continue
 		}

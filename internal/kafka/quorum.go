@@ -61,14 +61,14 @@ func describeQuorum(ctx context.Context, requestor sender) (observed.Quorum, err
 		return observed.Quorum{}, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return observed.Quorum{}, fmt.Errorf("describe %s: %w", subject, ErrNotAnswered)
+		return observed.Quorum{}, fmt.Errorf("describe %s: %w", subject, ErrUnusableResponse)
 	}
 	p := &resp.Topics[0].Partitions[0]
 	if err := op.errorOf(subject, status{code: p.ErrorCode, message: p.ErrorMessage}); err != nil {
 		return observed.Quorum{}, err
 	}
 	if nodes := max(len(p.CurrentVoters), len(p.Observers)); nodes > transport.MaxBrokers {
-		return observed.Quorum{}, fmt.Errorf("describe %s: %w: it has more than %d nodes", subject, ErrNotAnswered, transport.MaxBrokers)
+		return observed.Quorum{}, fmt.Errorf("describe %s: %w: it has more than %d nodes", subject, ErrUnusableResponse, transport.MaxBrokers)
 	}
 	return observed.Quorum{Leader: p.LeaderID, Voters: replicaStates(p.CurrentVoters), Observers: replicaStates(p.Observers)}, nil
 }

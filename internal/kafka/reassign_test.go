@@ -101,7 +101,7 @@ func TestClientIncludesOngoingReassignmentsWhenReadingSelectedTopics(t *testing.
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 0, Leader: 2, Replicas: []int32{2, 1}, InSync: []int32{2}},
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 1, Leader: 2, Replicas: []int32{2, 1, 3}, InSync: []int32{2}, Adding: []int32{3}},
 		// The broker's metadata does not list this partition yet.
-		{Topic: "seen", ID: 2, Leader: -1, Replicas: []int32{1, 3}, Removing: []int32{3}, Unlisted: true},
+		{Topic: "seen", ID: 2, Leader: -1, Replicas: []int32{1, 3}, Removing: []int32{3}, MissingFromMetadata: true},
 	}}
 	seen, _ := got["seen"].Get()
 	if diff := cmp.Diff(want, seen, cmp.Transformer("empty", func(ids []int32) string { return fmt.Sprint(ids) })); diff != "" {

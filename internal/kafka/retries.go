@@ -66,7 +66,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		lastErr = err
 		s.c.refreshAfterError(err)
 		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
-		if _, pinned := observed.Source(ctx); endsRetries(err) || pinned && errors.Is(err, ErrTimeout) {
+		if _, pinned := observed.PinnedBroker(ctx); endsRetries(err) || pinned && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
@@ -203,7 +203,7 @@ type anyBroker struct {
 
 // Request implements kmsg.Requestor.
 func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	if id, pinned := observed.Source(ctx); pinned {
+	if id, pinned := observed.PinnedBroker(ctx); pinned {
 		if err := a.c.discoverBroker(ctx, id); err != nil {
 			return nil, err
 		}
@@ -357,7 +357,7 @@ func checkReplicaCounts(resp kmsg.Response) error {
 		}
 	}
 	if longestList > maxReplicas {
-		return fmt.Errorf("%w: a partition has %d replicas, more than %d", ErrNotAnswered, longestList, maxReplicas)
+		return fmt.Errorf("%w: a partition has %d replicas, more than %d", ErrUnusableResponse, longestList, maxReplicas)
 	}
 	return nil
 }

@@ -113,7 +113,7 @@ func TestRefusedCredentialsFailEveryCallImmediately(t *testing.T) {
 			if !errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrUnreachable) || errors.Is(err, kafka.ErrTimeout) {
 				t.Fatalf("got %v", err)
 			}
-			if !kafka.IsRetriable(err) || !kafka.NotConnected(err) {
+			if !kafka.IsRetriable(err) || !kafka.IsConnectionFailure(err) {
 				t.Errorf("%v is taken for a verdict on what was asked", err)
 			}
 			for _, part := range []string{"PLAIN", `"me"`, "password", "no such user"} {
@@ -202,7 +202,7 @@ func TestFailedTLSHandshakeGivesAnErrorThatNamesTheServerAndTheCause(t *testing.
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			err := calls["DescribeTopics"](ctx, c)
-			if !errors.Is(err, test.want) || !kafka.NotConnected(err) {
+			if !errors.Is(err, test.want) || !kafka.IsConnectionFailure(err) {
 				t.Fatalf("got %v, want %v", err, test.want)
 			}
 			for _, part := range []string{test.says, server} {

@@ -49,7 +49,7 @@ func throttleRates(ctx context.Context, requestor sender, broker int32) (rates o
 		}
 		n, err := strconv.ParseInt(value, 10, 64)
 		if err != nil {
-			return rates, fmt.Errorf("%w: %s is %q", ErrNotAnswered, name, value)
+			return rates, fmt.Errorf("%w: %s is %q", ErrUnusableResponse, name, value)
 		}
 		*rate = &n
 	}

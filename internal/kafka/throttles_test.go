@@ -259,7 +259,7 @@ func TestThrottleRatesAreReadFromDynamicBrokerConfigs(t *testing.T) {
 		t.Errorf("asked for %+v", q)
 	}
 	value = "fast"
-	if _, err := c.ThrottleRates(t.Context(), 1); !errors.Is(err, kafka.ErrNotAnswered) || !strings.Contains(err.Error(), `is "fast"`) {
+	if _, err := c.ThrottleRates(t.Context(), 1); !errors.Is(err, kafka.ErrUnusableResponse) || !strings.Contains(err.Error(), `is "fast"`) {
 		t.Errorf("of a rate that is no number: %v", err)
 	}
 }

@@ -188,7 +188,7 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 		case config.Err != nil:
 			err = config.Err
 		case err != nil:
-			err = fmt.Errorf("topic %q: %w: %s is %q", topic, ErrNotAnswered, minInSync, config.Entries[minInSync].Value)
+			err = fmt.Errorf("topic %q: %w: %s is %q", topic, ErrUnusableResponse, minInSync, config.Entries[minInSync].Value)
 		default:
 			out[topic] = n
 			continue
@@ -206,17 +206,17 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 // Storage reports how the brokers store the records of each topic: whether they compact them (cleanup.policy), and whether
 // they recompress them (compression.type). It sends one DescribeConfigs request. Topics that could not be read are left out,
 // such as those on which the user lacks DESCRIBE_CONFIGS.
-func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
+func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.CompactionAndCompression, error) {
 	const policy, compression = "cleanup.policy", "compression.type"
 	configs, err := c.readFilteredTopicConfigs(ctx, topics, []string{policy, compression}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("read %s of %d topics: %w", policy, len(topics), err)
 	}
-	out := make(map[string]observed.Storage, len(configs))
+	out := make(map[string]observed.CompactionAndCompression, len(configs))
 	for topic, config := range configs {
 		if config.Err == nil {
 			codec := config.Entries[compression].Value
-			out[topic] = observed.Storage{
+			out[topic] = observed.CompactionAndCompression{
 				Compacted: strings.Contains(config.Entries[policy].Value, "compact"), Recompressed: codec != "" && codec != "producer",
 			}
 		}

@@ -155,7 +155,7 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 		return e.validateDeletion(object)
 	}
 	if e.noCertManager {
-		opts.NoCertificates = rule.NoCertManager
+		opts.NoCertificatesReasonAndFix = rule.NoCertManager
 	}
 	policies, err := policy.Parse(e.ruleName, strings.NewReader(cmp.Or(e.policiesYAML, "policies: []")))
 	if err != nil {
@@ -245,8 +245,8 @@ func addRelated(related *rule.Related, raw []byte) (kind string, object metav1.O
 	case "ConfigMap":
 		var cm corev1.ConfigMap
 		if err = yaml.Unmarshal(raw, &cm); err == nil {
-			related.Observed = &facts.Cluster{}
-			*related.Observed, err = facts.Decode(&cm)
+			related.SluiceClusterFacts = &facts.Cluster{}
+			*related.SluiceClusterFacts, err = facts.Decode(&cm)
 		}
 		return kind, &cm, err
 	default:

@@ -57,7 +57,7 @@ func Explain(ctx context.Context, name string) (string, error) {
 		return formatForTerminal(e.renderSection(describeScope(d)), sectionLink(d)), nil
 	}
 	if similar := words.Suggestions(name, Names()); len(similar) > 0 {
-		similar = similar[:min(len(similar), words.Few)]
+		similar = similar[:min(len(similar), words.DefaultListLimit)]
 		return "", fmt.Errorf("unknown rule %s: did you mean %s?", words.Quote(name), words.OneOf(similar))
 	}
 	return "", fmt.Errorf("unknown rule %s: run this command without an argument to list the rules of this Sluice version", words.Quote(name))

@@ -234,7 +234,7 @@ func renderPage(title, name string, entries []ruleEntry) []byte {
 
 // describeResult returns the text for the column "Result" of the index.
 func (e ruleEntry) describeResult() string {
-	isAlwaysEnforced := e.AlwaysEnforced != ""
+	isAlwaysEnforced := e.AlwaysEnforcedBecause != ""
 	switch {
 	case isAlwaysEnforced && e.isRefused:
 		return "always refuses"
@@ -258,7 +258,7 @@ func (e ruleEntry) renderSection(scopeText string) string {
 	if e.isRefusedIfStrict {
 		b.WriteString("\nWith `--strict-config`, the warning becomes a refusal.\n")
 	}
-	if why := e.AlwaysEnforced; why != "" {
+	if why := e.AlwaysEnforcedBecause; why != "" {
 		fmt.Fprintf(b, "\nThe rule is enforced even in [warn-only mode](../../guides/warn-only.md), because %s.\n", why)
 	}
 	if e.clusterDescription != "" {

@@ -9,16 +9,16 @@ import (
 // clustersText and validateNeedsText hold the phrases with which the documentation of a validation rule says where the rule
 // applies.
 var clustersText = map[rule.Clusters]string{
-	rule.AllClusters: "in all clusters",
-	rule.OfSluice:    "only in clusters that Sluice runs",
-	rule.OfStrimzi:   "only in clusters that Sluice does not run",
+	rule.AllClusters:  "in all clusters",
+	rule.RunBySluice:  "only in clusters that Sluice runs",
+	rule.RunByStrimzi: "only in clusters that Sluice does not run",
 }
 
 var validateNeedsText = map[rule.Needs]string{
-	rule.NeedsManifests: "`sluice validate` needs only the manifests.",
-	rule.NeedsOldObject: "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
-	rule.NeedsState:     "`sluice validate` needs the cluster state from `--kube-context`.",
-	rule.NeedsDeletion:  "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
+	rule.NeedsManifests:        "`sluice validate` needs only the manifests.",
+	rule.NeedsOldObject:        "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
+	rule.NeedsLiveClusterState: "`sluice validate` needs the cluster state from `--kube-context`.",
+	rule.NeedsDeleteRequest:    "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
 }
 
 // describeScope says in which clusters the webhook checks a rule, what `sluice validate` needs to check it, and which kinds it

@@ -26,7 +26,7 @@ func TestEachValidationRuleAppliesOnlyWhereItsDocumentationSays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if e.isDeletion != (d.Needs == rule.NeedsDeletion) {
+			if e.isDeletion != (d.Needs == rule.NeedsDeleteRequest) {
 				t.Errorf("only a rule about a deletion has NeedsDeletion: %s", describeScope(d))
 			}
 			inFiles := e.withoutState(t)
@@ -36,8 +36,8 @@ func TestEachValidationRuleAppliesOnlyWhereItsDocumentationSays(t *testing.T) {
 				example example
 				want    bool
 			}{
-				"a cluster that Sluice runs": {e.runBy(t, true), d.Clusters != rule.OfStrimzi},
-				"a cluster of Strimzi":       {e.runBy(t, false), d.Clusters != rule.OfSluice},
+				"a cluster that Sluice runs": {e.runBy(t, true), d.Clusters != rule.RunByStrimzi},
+				"a cluster of Strimzi":       {e.runBy(t, false), d.Clusters != rule.RunBySluice},
 				"files with the old object":  {inFiles, d.Needs <= rule.NeedsOldObject},
 				"files":                      {created, d.Needs == rule.NeedsManifests},
 			} {

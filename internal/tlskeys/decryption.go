@@ -82,15 +82,15 @@ func (d *keyDeriver) decryptPBES2(e encryptedData, p password) ([]byte, error) {
 	if !decodeASN1(e.Algorithm.Parameters.FullBytes, &scheme) {
 		return nil, ErrFormat
 	}
-	spec, known := pbes2Ciphers[scheme.Use.Algorithm.String()]
+	spec, known := pbes2Ciphers[scheme.CipherOrHMAC.Algorithm.String()]
 	if !known {
-		return nil, unsupportedAlgorithmError(scheme.Use)
+		return nil, unsupportedAlgorithmError(scheme.CipherOrHMAC)
 	}
 	key, err := d.derivePBKDF2(scheme.Derivation, p, spec.keySize)
 	if err != nil {
 		return nil, err
 	}
-	return spec.decrypt(key, scheme.Use.Parameters.Bytes, e.Data)
+	return spec.decrypt(key, scheme.CipherOrHMAC.Parameters.Bytes, e.Data)
 }
 
 // decryptLegacy decrypts with the algorithms that predate PBES2: those of PKCS #12 (RFC 7292, appendix C) and PBES1 (RFC 8018,

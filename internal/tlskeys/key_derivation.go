@@ -112,7 +112,7 @@ func hashRepeatedly(h hash.Hash, data []byte, times int) []byte {
 
 // pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018). Derivation is the algorithm that derives the key. Use is
 // the algorithm that uses the key: a cipher for PBES2, and an HMAC for PBMAC1.
-type pbkdf2Scheme struct{ Derivation, Use pkix.AlgorithmIdentifier }
+type pbkdf2Scheme struct{ Derivation, CipherOrHMAC pkix.AlgorithmIdentifier }
 
 const oidPBKDF2 = "1.2.840.113549.1.5.12"
 

@@ -73,8 +73,8 @@ func (d *keyDeriver) deriveMACKey(mac pkcs12MAC, p password) (digest func() hash
 	if algorithm.Algorithm.String() != oidPBMAC1 || !decodeASN1(algorithm.Parameters.FullBytes, &scheme) {
 		return nil, nil, unsupportedAlgorithmError(algorithm)
 	}
-	if digest = hmacDigestsByOID[scheme.Use.Algorithm.String()]; digest == nil {
-		return nil, nil, unsupportedAlgorithmError(scheme.Use)
+	if digest = hmacDigestsByOID[scheme.CipherOrHMAC.Algorithm.String()]; digest == nil {
+		return nil, nil, unsupportedAlgorithmError(scheme.CipherOrHMAC)
 	}
 	key, err = d.derivePBKDF2(scheme.Derivation, p, keySizeFromParameters)
 	return digest, key, err

@@ -51,7 +51,7 @@ func TestListenersThatGiveTwoBrokersOneAddressGetAWarning(t *testing.T) {
 			var related rule.Related
 			if c.brokers != nil {
 				brokers := pool("brokers", int64(len(c.brokers)), nodeIDs(c.brokers...))
-				related = rule.Related{Pools: []apiv1.KafkaNodePool{*brokers}, AllPools: true}
+				related = rule.Related{Pools: []apiv1.KafkaNodePool{*brokers}, HasAllPools: true}
 			}
 			k := kafka(listeners(all...))
 			shared := func(old *apiv1.Kafka) string {

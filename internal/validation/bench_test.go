@@ -43,7 +43,7 @@ func BenchmarkKafkaTopic(b *testing.B) {
 // 20 pools.
 func BenchmarkKafka(b *testing.B) {
 	obj := workload.SetKafkaOption(workload.Kafka("bench"), 1)
-	facts := rule.Related{AllPools: true}
+	facts := rule.Related{HasAllPools: true}
 	for _, p := range workload.NodePools("bench") {
 		facts.Pools = append(facts.Pools, *p)
 	}
@@ -125,7 +125,7 @@ func BenchmarkScaleDown(b *testing.B) {
 	}
 	pool := old.DeepCopy()
 	*pool.Spec.Replicas -= 10
-	related := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*old}, Monitored: &monitored}
+	related := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*old}, StrimziClusterFacts: &monitored}
 	for b.Loop() {
 		if r := validation.Validate(pool, old, related, rule.Options{}); len(r.Warnings) != 1 || len(r.Refusals) > 0 {
 			b.Fatalf("%+v", r)

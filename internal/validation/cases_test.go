@@ -27,7 +27,7 @@ func TestSampleManifestsGetTheExpectedRefusalsAndWarnings(t *testing.T) {
 		seen[c.Name] = true
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			r := validateCase(t, c).WithSchemaFindings(fields.Check(content(t, c.Object), content(t, c.Before), fields.Schema{}))
+			r := validateCase(t, c).WithSchemaFindings(fields.FindUnknown(content(t, c.Object), content(t, c.Before), fields.Schema{}))
 			var refusals, warnings []cases.Said
 			for _, e := range r.Errors() {
 				refusals = append(refusals, cases.Said{Path: e.Field, Text: e.Error()})
@@ -63,7 +63,7 @@ func validateCase(t *testing.T, c cases.Case) rule.Result {
 		if old != nil {
 			obj.Status, obj.Generation = old.Status, old.Generation
 		}
-		return validation.Validate(obj, old, rule.Related{SamePodNames: existing[apiv1.KafkaNodePool](t, c)}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{PoolsWithSamePodPrefix: existing[apiv1.KafkaNodePool](t, c)}, rule.Options{})
 	case apiv1.KindKafkaTopic:
 		obj, old := objects[apiv1.KafkaTopic](t, c)
 		if old != nil {

@@ -144,12 +144,12 @@ func validateAny(t testing.TB, kind, object string) rule.Result {
 		for i := range 200 {
 			pools = append(pools, *pool(fmt.Sprint("p", i), 1))
 		}
-		return validation.Validate(k, nil, rule.Related{Observed: seen, Pools: pools}, rule.Options{})
+		return validation.Validate(k, nil, rule.Related{SluiceClusterFacts: seen, Pools: pools}, rule.Options{})
 	case apiv1.KindKafkaNodePool:
 		p := of[apiv1.KafkaNodePool](t, object)
 		validation.Validate(&apiv1.KafkaNodePool{ObjectMeta: p.ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: "jbod"}}}}, p,
-			rule.Related{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
-		return validation.Validate(p, nil, rule.Related{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
+			rule.Related{Kafka: sluice, SluiceClusterFacts: seen, HasAllPools: true}, rule.Options{})
+		return validation.Validate(p, nil, rule.Related{Kafka: sluice, SluiceClusterFacts: seen, HasAllPools: true}, rule.Options{})
 	case apiv1.KindKafkaTopic:
 		return validation.Validate(of[apiv1.KafkaTopic](t, object), nil, rule.Related{Kafka: sluice}, rule.Options{})
 	case apiv1.KindKafkaConnect:
@@ -157,7 +157,7 @@ func validateAny(t testing.TB, kind, object string) rule.Result {
 	case apiv1.KindKafkaMirrorMaker2:
 		return validation.Validate(of[apiv1.KafkaMirrorMaker2](t, object), nil, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaRebalance:
-		return validation.Validate(of[apiv1.KafkaRebalance](t, object), nil, rule.Related{Observed: seen}, rule.Options{})
+		return validation.Validate(of[apiv1.KafkaRebalance](t, object), nil, rule.Related{SluiceClusterFacts: seen}, rule.Options{})
 	}
 	t.Fatalf("no rules for kind %q", kind)
 	return rule.Result{}

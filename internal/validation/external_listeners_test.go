@@ -96,7 +96,7 @@ func TestNodePoolChangeThatCouldMakeALoadBalancerPublicCausesAWarning(t *testing
 			if tc.path != "" {
 				want = []string{"warn join-listener-services " + tc.path}
 			}
-			related := rule.Related{Kafka: tc.kafka, Pools: []apiv1.KafkaNodePool{*two}, AllPools: true}
+			related := rule.Related{Kafka: tc.kafka, Pools: []apiv1.KafkaNodePool{*two}, HasAllPools: true}
 			wantFindings(t, aboutListeners(validation.Validate(tc.pool, tc.old, related, rule.Options{})), want...)
 		})
 	}

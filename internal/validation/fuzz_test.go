@@ -94,7 +94,7 @@ func FuzzKafka(f *testing.F) {
 	fuzz(f, func(obj, old, other *apiv1.Kafka) rule.Result {
 		beside := rule.Related{Pools: []apiv1.KafkaNodePool{{
 			ObjectMeta: other.ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Template: other.Spec.Kafka.Template},
-		}}, AllPools: true, Observed: observe(3, 0, 1)}
+		}}, HasAllPools: true, SluiceClusterFacts: observe(3, 0, 1)}
 		return validation.Validate(obj, old, beside, rule.Options{StrictConfig: true})
 	})
 }
@@ -105,7 +105,7 @@ func FuzzKafkaNodePool(f *testing.F) {
 		kafka := &apiv1.Kafka{ObjectMeta: other.ObjectMeta}
 		kafka.Spec.Kafka.Template = other.Spec.Template
 		kafka.Status.ClusterID = "abc"
-		known := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*other}, AllPools: true, Observed: observe(3, 0, 1)}
+		known := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*other}, HasAllPools: true, SluiceClusterFacts: observe(3, 0, 1)}
 		validation.ValidateDeletion(obj, known)
 		return validation.Validate(obj, old, known, rule.Options{})
 	})
@@ -114,7 +114,7 @@ func FuzzKafkaNodePool(f *testing.F) {
 func FuzzKafkaRebalance(f *testing.F) {
 	seed(f, apiv1.KindKafkaRebalance)
 	fuzz(f, func(obj, old, _ *apiv1.KafkaRebalance) rule.Result {
-		return validation.Validate(obj, old, rule.Related{Observed: observe(3, 0, 1)}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{SluiceClusterFacts: observe(3, 0, 1)}, rule.Options{})
 	})
 }
 

@@ -205,9 +205,9 @@ func TestKafkaWithoutBrokersOrControllersIsReported(t *testing.T) {
 		"there are both":                  {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, controllers}}},
 		"controllers may follow":          {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}}, want: []string{"warn join-role-missing spec"}},
 		"brokers may follow":              {known: rule.Related{Pools: []apiv1.KafkaNodePool{controllers}}, want: []string{"warn join-role-missing spec"}},
-		"the manifests have no other":     {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true, SameSource: true}, want: []string{"refuse join-role-missing spec"}},
-		"one of the manifests is unclear": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, PoolsUnclear: true, SameSource: true}},
-		"an update of something else":     {old: kafka(), known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true}},
+		"the manifests have no other":     {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true, FromSameManifests: true}, want: []string{"refuse join-role-missing spec"}},
+		"one of the manifests is unclear": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasPoolsOfUnknownContent: true, FromSameManifests: true}},
+		"an update of something else":     {old: kafka(), known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -35,9 +35,9 @@ func alsoAnnotated(key, value string) mod[apiv1.Kafka] {
 // relatedWith passes the facts as FindRelated does.
 func relatedWith(k *apiv1.Kafka, published *facts.Cluster) rule.Related {
 	if k.HandedOver() {
-		return rule.Related{Kafka: k, Observed: published}
+		return rule.Related{Kafka: k, SluiceClusterFacts: published}
 	}
-	return rule.Related{Kafka: k, Monitored: published}
+	return rule.Related{Kafka: k, StrimziClusterFacts: published}
 }
 
 func TestScaleDownWarningEstimatesTheTimeAndDiskSpaceNeededToMoveReplicas(t *testing.T) {

@@ -309,7 +309,7 @@ func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			known := rule.Related{Kafka: tc.kafka, Pools: append(tc.others, *tc.old), Observed: tc.seen}
+			known := rule.Related{Kafka: tc.kafka, Pools: append(tc.others, *tc.old), SluiceClusterFacts: tc.seen}
 			if known.Kafka == nil {
 				known.Kafka = kafka()
 			}
@@ -370,7 +370,7 @@ func TestRemovingAVolumeIsRefusedIfItHoldsReplicas(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tc.pool.Status = old.Status
-			wantFindings(t, validation.Validate(tc.pool, old, rule.Related{Observed: tc.seen}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.pool, old, rule.Related{SluiceClusterFacts: tc.seen}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -431,7 +431,7 @@ func TestMovingTheMetadataLogToAnotherVolumeIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result := validation.Validate(tc.pool, tc.old, rule.Related{Observed: tc.seen}, rule.Options{})
+			result := validation.Validate(tc.pool, tc.old, rule.Related{SluiceClusterFacts: tc.seen}, rule.Options{})
 			result.Warnings = nil // two controllers are one too few
 			wantFindings(t, result, tc.want...)
 		})
@@ -556,7 +556,7 @@ func TestDeletingAPoolWithControllersOrReplicasIsRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantFindings(t, validation.ValidateDeletion(tc.pool, rule.Related{Kafka: tc.kafka, Observed: tc.seen}), tc.want...)
+			wantFindings(t, validation.ValidateDeletion(tc.pool, rule.Related{Kafka: tc.kafka, SluiceClusterFacts: tc.seen}), tc.want...)
 		})
 	}
 	voters := pool("voters", 3, roles("controller"), nodeIDs(0, 1, 2), func(p *apiv1.KafkaNodePool) { p.Status.Roles = []string{"controller"} })
@@ -581,7 +581,7 @@ func TestSecretNameWithANodeIDPlaceholderIsAlsoCheckedForFutureNodeIDs(t *testin
 	p := pool("a", 3, poolTemplate(template(secret("creds", long))), annotated(apiv1.AnnotationNextNodeIDs, "[100-200]"))
 	known := rule.Related{Kafka: kafka()}
 	wantFindings(t, validation.Validate(p, nil, known, rule.Options{}))
-	known.AllPools = true
+	known.HasAllPools = true
 	wantFindings(t, validation.Validate(p, nil, known, rule.Options{}),
 		"refuse templated-volume-expansion spec.template.pod.templatedVolumes[0].secret.secretName")
 	huge := int64(1) << 60

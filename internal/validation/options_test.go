@@ -206,16 +206,16 @@ func TestUnknownTopicConfigOnlyWarnsIfAnotherKafkaVersionMayRun(t *testing.T) {
 // A topic config's name leads to the broker config that is its default, and the other way around.
 func TestTopicConfigsMapToTheirBrokerConfigsAndBack(t *testing.T) {
 	t.Parallel()
-	for _, name := range configdef.TopicNames() {
+	for _, name := range configdef.TopicConfigNames() {
 		// Only topics have these configs (org.apache.kafka.storage.internals.log.LogConfig).
 		ofTopics := strings.HasSuffix(name, ".throttled.replicas") || strings.HasPrefix(name, "remote.log.") || name == "remote.storage.enable" ||
 			strings.HasPrefix(name, "internal.") || strings.HasPrefix(name, "errors.")
-		if ofTopics || slices.Contains(configdef.BrokerNames(), name) {
+		if ofTopics || slices.Contains(configdef.BrokerConfigNames(), name) {
 			continue
 		}
-		fix := kafkaoption.Fix(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, name)
+		fix := kafkaoption.AdviceForUnknownName(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, name)
 		brokers, ok := strings.CutPrefix(fix, "write ")
-		if back := kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, brokers); !ok || back != "write "+name {
+		if back := kafkaoption.AdviceForUnknownName(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, brokers); !ok || back != "write "+name {
 			t.Errorf("%s in the configuration of a broker: %q; back: %q", name, fix, back)
 		}
 	}

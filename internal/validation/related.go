@@ -30,7 +30,7 @@ type Source interface {
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
 	// Cluster returns the node pools and the known state of the Kafka with that name. kafka is that Kafka resource, or nil if
 	// it is unknown. Cluster sets these fields of the result:
-	//   - Pools, AllPools and SameSource: the node pools, whether they are complete, and whether they are in the Kafka's manifests.
+	//   - Pools, HasAllPools and FromSameManifests: the node pools, whether they are complete, and whether they are in the Kafka's manifests.
 	//   - Observed: the state of Kafka that Sluice has published in a ConfigMap.
 	//   - Live: the topics as a running Kafka reports them to `sluice validate --bootstrap-server`.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
@@ -100,24 +100,24 @@ func relatedToUserOrConnector(ctx context.Context, s Source, o *untyped.Object, 
 // findPoolsAndFacts finds the node pools of a cluster and its facts, which are the observed state of Kafka that Sluice
 // publishes in a ConfigMap. The facts have two possible authors, and are dropped as outdated if their author is not responsible
 // for the cluster anymore:
-//   - The cluster controller writes facts without an expiry. They become Related.Observed if Sluice runs the Kafka.
-//   - Sluice's monitor of a Strimzi cluster writes facts with an expiry. They become Related.Monitored if they have not expired
+//   - The cluster controller writes facts without an expiry. They become Related.SluiceClusterFacts if Sluice runs the Kafka.
+//   - Sluice's monitor of a Strimzi cluster writes facts with an expiry. They become Related.StrimziClusterFacts if they have not expired
 //     and Sluice still moves the replicas of that cluster.
 //
 // If kafka is nil, only the expiry is checked.
 func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	related, err := s.Cluster(ctx, namespace, name, kafka)
-	published := related.Observed
-	related.Observed = nil
+	published := related.SluiceClusterFacts
+	related.SluiceClusterFacts = nil
 	switch {
 	case published == nil:
 	case published.ExpiresAt == nil:
 		if kafka == nil || kafka.HandedOver() { // HandedOver means that Sluice runs the cluster instead of Strimzi
-			related.Observed = published
+			related.SluiceClusterFacts = published
 		}
-	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).Owner() == moves.SluiceBesideStrimzi):
+	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).RebalanceOwner() == moves.SluiceBesideStrimzi):
 		// SluiceBesideStrimzi means that Strimzi runs the cluster, and Sluice moves its replicas.
-		related.Monitored = published
+		related.StrimziClusterFacts = published
 	}
 	return related, err
 }
@@ -125,7 +125,7 @@ func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, ka
 // relatedToKafka finds the node pools and facts of a Kafka, its auto-rebalance templates and, if a rule needs them, its topics.
 func relatedToKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, error) {
 	related, err := findPoolsAndFacts(ctx, s, k.Namespace, k.Name, k)
-	if err == nil && kafka.NeedsTopics(k, old, related.Live) {
+	if err == nil && kafka.NeedsTopics(k, old, related.LiveTopics) {
 		related.AllTopics, err = s.AllTopics(ctx, k)
 	}
 	if err != nil || k.Spec.CruiseControl == nil {
@@ -178,19 +178,19 @@ func relatedToPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluste
 			}
 		}
 	}
-	related.SamePodNames, err = s.PoolsWithPodNames(ctx, p)
+	related.PoolsWithSamePodPrefix, err = s.PoolsWithPodNames(ctx, p)
 	return related, err
 }
 
 // relatedToTopic finds the related objects of a KafkaTopic. If an update changes the label strimzi.io/cluster, it also finds
-// the related objects in the previous cluster, and stores them in Related.Former.
+// the related objects in the previous cluster, and stores them in Related.InPreviousCluster.
 func relatedToTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
 	related, err := relatedInTopicCluster(ctx, s, t, old)
 	if err != nil || old == nil || old.Labels[apiv1.LabelCluster] == t.Labels[apiv1.LabelCluster] {
 		return related, err
 	}
 	former, err := relatedInTopicCluster(ctx, s, old, old)
-	related.Former = &former
+	related.InPreviousCluster = &former
 	return related, err
 }
 
@@ -202,7 +202,7 @@ func relatedInTopicCluster(ctx context.Context, s Source, t, old *apiv1.KafkaTop
 	if err != nil || cluster == "" || related.External { // an external cluster has no Kafka resource, even if one has its name
 		return related, err
 	}
-	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, related.Topics) || related.Live != nil ||
+	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, related.Topics) || related.LiveTopics != nil ||
 		len(related.Policies) > 0 {
 		related.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
@@ -211,7 +211,7 @@ func relatedInTopicCluster(ctx context.Context, s Source, t, old *apiv1.KafkaTop
 	case related.Kafka == nil:
 		related.Clusters, err = s.Clusters(ctx, t)
 	case topic.NeedsPools(t, old):
-		related.Pools, related.AllPools, err = s.Pools(ctx, related.Kafka)
+		related.Pools, related.HasAllPools, err = s.Pools(ctx, related.Kafka)
 	}
 	return related, err
 }

@@ -57,7 +57,7 @@ func TestRuleNamesAreUnique(t *testing.T) {
 func TestSharedRuleHasItsPropertiesWhereItsSummaryIsDefined(t *testing.T) {
 	t.Parallel()
 	for _, r := range slices.Concat(kafkarules.Rules(), nodepool.Rules(), topicrules.Rules(), rebalance.Rules(), volumes.Rules()) {
-		if r.Summary == "" && (r.StopsCluster || r.AlwaysEnforced != "" || r.Reads != rule.ReadsObject) {
+		if r.Summary == "" && (r.BlocksPodUpdates || r.AlwaysEnforcedBecause != "" || r.ChecksPartialManifests != rule.NoPartialManifests) {
 			t.Errorf("rule %s declares a property for %v, but has its summary elsewhere", r.Name, r.Kinds)
 		}
 	}
@@ -79,7 +79,7 @@ func TestOnlyTheExpectedRulesStopClusterReconciliationWhenViolated(t *testing.T)
 		templated-volumes-unreadable volume-name-duplicate volume-name-illegal volume-name-reserved`)
 	var got []string
 	for _, r := range validation.Rules() {
-		if validation.RuleOf(rule.Finding{Rule: r.Name}).StopsCluster {
+		if validation.RuleOf(rule.Finding{Rule: r.Name}).BlocksPodUpdates {
 			got = append(got, r.Name)
 		}
 	}

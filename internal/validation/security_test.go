@@ -53,7 +53,7 @@ func TestSettingsThatNeedCertificatesAreRefusedWithoutCertManager(t *testing.T) 
 			t.Parallel()
 			wantFindings(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}))
 			for _, reason := range []string{rule.NoCertManager, rule.CertificatesDisabled} {
-				r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{NoCertificates: reason})
+				r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{NoCertificatesReasonAndFix: reason})
 				if tc.want == "" {
 					wantFindings(t, r)
 					continue
@@ -64,7 +64,7 @@ func TestSettingsThatNeedCertificatesAreRefusedWithoutCertManager(t *testing.T) 
 				}
 			}
 			// If cert-manager was removed later, that must not block unrelated changes.
-			wantFindings(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager}))
+			wantFindings(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{NoCertificatesReasonAndFix: rule.NoCertManager}))
 		})
 	}
 }
@@ -145,7 +145,7 @@ func TestUnsupportedSecuritySettingsCauseAWarning(t *testing.T) {
 func TestEncryptionAnnotationOnAStrimziClusterWarnsThatItHasNoEffect(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"true", "yes"} {
-		r := validation.Validate(kafka(withAnnotation(apiv1.AnnotationEncryption, value)), nil, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager})
+		r := validation.Validate(kafka(withAnnotation(apiv1.AnnotationEncryption, value)), nil, rule.Related{}, rule.Options{NoCertificatesReasonAndFix: rule.NoCertManager})
 		wantFindings(t, r, "warn annotation-without-effect metadata.annotations[sluice.dev/encryption]")
 	}
 }

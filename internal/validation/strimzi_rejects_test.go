@@ -141,7 +141,7 @@ func TestKafkaAndPoolCombinationsThatStrimziRejectsAreReported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tc.pool.Spec.Roles = []string{apiv1.RoleBroker, apiv1.RoleController}
-			related := rule.Related{Pools: []apiv1.KafkaNodePool{*tc.pool}, SameSource: true}
+			related := rule.Related{Pools: []apiv1.KafkaNodePool{*tc.pool}, FromSameManifests: true}
 			wantFindings(t, validation.Validate(kafka(withSpec(t, tc.spec)), nil, related, rule.Options{}), tc.want...)
 			if !strings.Contains(tc.spec, "jvmOptions") {
 				wantFindings(t, rule.Result{Refusals: validation.Validate(kafka(withSpec(t, tc.spec), bySluice), nil, related, rule.Options{}).Refusals})
@@ -200,10 +200,10 @@ func TestNodePoolIsRefusedOnlyIfItsResourcesOrStorageCannotWork(t *testing.T) {
 
 func TestTopicGetsAWarningIfItHasMoreReplicasThanBrokers(t *testing.T) {
 	t.Parallel()
-	related := rule.Related{Pools: []apiv1.KafkaNodePool{*pool("a", 1), *pool("b", 1)}, AllPools: true}
+	related := rule.Related{Pools: []apiv1.KafkaNodePool{*pool("a", 1), *pool("b", 1)}, HasAllPools: true}
 	wantFindings(t, validation.Validate(topic(replicas(2)), nil, related, rule.Options{}))
 	wantFindings(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}), "warn topic-replicas-above-brokers spec.replicas")
-	related.AllPools = false
+	related.HasAllPools = false
 	wantFindings(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}))
 }
 

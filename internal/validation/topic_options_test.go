@@ -95,7 +95,7 @@ func TestWarningAnnouncesAResetWhenSluiceStartsManagingATopicConfig(t *testing.T
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Validate(tc.now, old, rule.Related{External: true, Alterable: tc.alterable}, rule.Options{})
+			r := validation.Validate(tc.now, old, rule.Related{External: true, AlterableConfigs: tc.alterable}, rule.Options{})
 			wantFindings(t, r, tc.want...)
 			for _, f := range r.Warnings {
 				if strings.Contains(f.Message, "can delete records") != tc.deletes {

@@ -231,16 +231,16 @@ func TestTopicConfigsThatTheOperatorMayNotAlterCauseAWarning(t *testing.T) {
 	}{
 		"of a cluster that is Sluice's":  {rule.Related{Kafka: ours}, want},
 		"of an external cluster":         {rule.Related{External: true}, want},
-		"of one whose entry allows all":  {rule.Related{External: true, Alterable: &topicplan.Alterable{}}, nil},
+		"of one whose entry allows all":  {rule.Related{External: true, AlterableConfigs: &topicplan.Alterable{}}, nil},
 		"of a cluster that Strimzi runs": {rule.Related{Kafka: kafka()}, nil},
 		"of a cluster that is not known": {rule.Related{}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantFindings(t, validation.Validate(validated, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
+			wantFindings(t, validation.Validate(validated, nil, tc.facts, rule.Options{AlterableConfigs: alterable}), tc.want...)
 		})
 	}
-	r := validation.Validate(validated, nil, rule.Related{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
+	r := validation.Validate(validated, nil, rule.Related{External: true, AlterableConfigs: new(alterable.OfEntry("central"))}, rule.Options{})
 	wantFindings(t, r, want...)
 	if got := r.Warnings[0].Message; !strings.Contains(got, "alterableConfig of the entry central") || strings.Contains(got, "--alterable") {
 		t.Errorf("%q does not name the list of the entry alone", got)

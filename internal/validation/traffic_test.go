@@ -44,7 +44,7 @@ func TestInvalidSettingsForLeaderBalancingOrMaintenanceWindowsAreReported(t *tes
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Validate(tc.kafka, nil, rule.Related{Observed: &facts.Cluster{Brokers: []facts.Broker{{ID: 0}, {ID: 1}}}}, rule.Options{})
+			r := validation.Validate(tc.kafka, nil, rule.Related{SluiceClusterFacts: &facts.Cluster{Brokers: []facts.Broker{{ID: 0}, {ID: 1}}}}, rule.Options{})
 			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})

@@ -7,7 +7,7 @@ import "github.com/sluice-kafka/sluice/internal/validation/rule"
 // result, because an admission response shows only the first few warnings.
 func WarnOnly(r rule.Result) (result rule.Result, downgraded []rule.Finding) {
 	for _, f := range r.Refusals {
-		if RuleOf(f).AlwaysEnforced != "" {
+		if RuleOf(f).AlwaysEnforcedBecause != "" {
 			result.Refusals = append(result.Refusals, f)
 			continue
 		}

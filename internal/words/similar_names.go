@@ -27,9 +27,9 @@ func Suggestions(input string, names []string) []string {
 	})
 }
 
-// Nearest returns the name whose spelling is nearest to a mistyped name, or the first of several that are equally near. It
+// NearestSpelling returns the name whose spelling is nearest to a mistyped name, or the first of several that are equally near. It
 // returns false if no name is near.
-func Nearest(input string, names []string) (string, bool) {
+func NearestSpelling(input string, names []string) (string, bool) {
 	if nearest := nearestSpellings(input, names); len(nearest) > 0 {
 		return nearest[0], true
 	}
@@ -62,9 +62,9 @@ func nearestSpellings(input string, names []string) (nearest []string) {
 	return nearest
 }
 
-// Similar returns the names that are at most one typo away from input. They are quoted, and the most likely name comes first.
-// Similar is stricter than Nearest, so callers can use it to decide whether input is a typo at all.
-func Similar(input string, names []string) []string {
+// QuotedWithinOneTypo returns the names that are at most one typo away from input. They are quoted, and the most likely name comes first.
+// QuotedWithinOneTypo is stricter than Nearest, so callers can use it to decide whether input is a typo at all.
+func QuotedWithinOneTypo(input string, names []string) []string {
 	var similar []string
 	for _, name := range names {
 		if typoKind(input, name) != notATypo {

@@ -55,8 +55,8 @@ func Quote(s string) string {
 
 // Limits for the number of items that List and Named show.
 const (
-	// Few is the usual limit.
-	Few = 5
+	// DefaultListLimit is the usual limit.
+	DefaultListLimit = 5
 	// All leaves nothing out.
 	All = math.MaxInt
 )
@@ -87,14 +87,14 @@ func AtMost(texts []string, limit int) []string {
 	return append(texts[:limit:limit], "and "+strconv.Itoa(len(texts)-limit)+" more")
 }
 
-// Named returns a noun, in the plural if needed, followed by a List of the items: "topic a", or "topics a, b and 3 more".
-func Named[T any](noun string, items []T, limit int) string {
+// NounWithNames returns a noun, in the plural if needed, followed by a List of the items: "topic a", or "topics a, b and 3 more".
+func NounWithNames[T any](noun string, items []T, limit int) string {
 	return plural(len(items), noun) + " " + List(items, limit)
 }
 
 // Brokers names brokers by their IDs: "broker 1", or "brokers 1, 2 and 3 more".
 func Brokers(ids []int32, limit int) string {
-	return Named("broker", ids, limit)
+	return NounWithNames("broker", ids, limit)
 }
 
 // OneOf joins alternatives: "a, b or c".

@@ -119,7 +119,7 @@ func (c *cluster) deletedIssuer() {
 			c.t.Fatal(err)
 		}
 	}
-	secret := brokerpod.NodeCertificate(podOf("brokers", 0))
+	secret := brokerpod.NodeCertSecretName(podOf("brokers", 0))
 	old := c.secretData(secret, corev1.TLSCertKey)
 	c.renew(podOf("brokers", 0))
 	c.await(2*time.Minute, c.hasNewCertificate(secret, old))
@@ -141,7 +141,7 @@ func (c *cluster) hasNewCertificate(secret, old string) func(context.Context) er
 func (c *cluster) expiredCertificate() {
 	c.t.Helper()
 	c.plane.KillCertManager()
-	emptied, expiring := brokerpod.NodeCertificate(podOf("brokers", 0)), brokerpod.NodeCertificate(podOf("brokers", 1))
+	emptied, expiring := brokerpod.NodeCertSecretName(podOf("brokers", 0)), brokerpod.NodeCertSecretName(podOf("brokers", 1))
 	c.emptySecret(emptied)
 	until := time.Now().Add(75 * time.Second).Truncate(time.Second)
 	old := c.shorten(expiring, until)
@@ -167,7 +167,7 @@ func (c *cluster) missingCompanyIssuer() {
 	if err := c.client.Delete(c.t.Context(), issuer); err != nil {
 		c.t.Fatal(err)
 	}
-	secret := brokerpod.ListenerCertificate(podOf("brokers", 2))
+	secret := brokerpod.ListenerCertSecretName(podOf("brokers", 2))
 	c.emptySecret(secret)
 	c.await(2*time.Minute, c.warnsOf("CertificateMissing", secret))
 	k, err := c.get(c.t.Context())
@@ -187,7 +187,7 @@ func (c *cluster) lostKey() {
 	c.await(2*time.Minute, func(ctx context.Context) error {
 		trust := &corev1.ConfigMap{}
 		err := c.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: brokerpod.TrustConfigMapName(name)}, trust)
-		if trusted := trust.Data[brokerconfig.FileClusterCA]; err == nil && (strings.Count(trusted, "BEGIN") != 2 || !strings.Contains(trusted, strings.TrimSpace(signer))) {
+		if trusted := trust.Data[brokerconfig.ClusterCAFile]; err == nil && (strings.Count(trusted, "BEGIN") != 2 || !strings.Contains(trusted, strings.TrimSpace(signer))) {
 			err = fmt.Errorf("the nodes trust %d CAs", strings.Count(trusted, "BEGIN"))
 		}
 		return err
@@ -205,14 +205,14 @@ func (c *cluster) reissuedCertificates() {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(next))
 	c.deleteSecret(name + "-cluster-ca")
-	c.awaitTLSFile(brokerconfig.FileClusterCA, func(trusted []byte) error {
+	c.awaitTLSFile(brokerconfig.ClusterCAFile, func(trusted []byte) error {
 		if !strings.Contains(string(trusted), strings.TrimSpace(next)) {
 			return errors.New("the new CA is missing")
 		}
 		return nil
 	})
 	// The operator cannot see that all nodes have the new CA, and would wait for five minutes.
-	const since = "sluice.dev/new-ca-trusted-since." + brokerconfig.FileClusterCA
+	const since = "sluice.dev/new-ca-trusted-since." + brokerconfig.ClusterCAFile
 	c.await(time.Minute, func(ctx context.Context) error {
 		trust := &corev1.ConfigMap{}
 		if err := c.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: brokerpod.TrustConfigMapName(name)}, trust); err != nil {
@@ -225,7 +225,7 @@ func (c *cluster) reissuedCertificates() {
 		return c.client.Update(ctx, trust)
 	})
 	// The operator still waits until the newest certificate of a listener is five minutes old.
-	c.awaitTLSFile(brokerconfig.FileNode, func(combined []byte) error {
+	c.awaitTLSFile(brokerconfig.NodeCertificateFile, func(combined []byte) error {
 		pair, err := tls.X509KeyPair(combined, combined)
 		if err == nil {
 			_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots})

@@ -409,7 +409,7 @@ func (c *cluster) cordonIs(broker int32, value string, sources ...observed.Confi
 		}
 		var got []observed.ConfigSource
 		for _, s := range entry.Synonyms {
-			if s.Source != observed.SourceKafka {
+			if s.Source != observed.SourceKafkaDefault {
 				got = append(got, s.Source)
 			}
 		}

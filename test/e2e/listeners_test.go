@@ -62,7 +62,7 @@ authorization: {type: simple, superUsers: [CN=admin]}
 	}
 	wrong := bob
 	wrong.password = "guessed"
-	ofNode := types.NamespacedName{Namespace: namespace, Name: brokerpod.NodeCertificate(podOf("brokers", 0))}
+	ofNode := types.NamespacedName{Namespace: namespace, Name: brokerpod.NodeCertSecretName(podOf("brokers", 0))}
 	for what, a := range map[string]access{
 		"without a certificate":            {port: 9093, tls: true},
 		"with the certificate of a node":   {port: 9093, tls: true, certificate: ofNode},

@@ -157,7 +157,7 @@ func (m *monitoring) overdueCertificate() {
 	m.isInactive("SluiceClusterCertificateExpiring")
 	m.plane.KillCertManager()
 	until := time.Now().Add(20 * time.Minute)
-	m.shorten(brokerpod.NodeCertificate(podOf("brokers", 0)), until)
+	m.shorten(brokerpod.NodeCertSecretName(podOf("brokers", 0)), until)
 	m.fires("SluiceClusterCertificateNotRenewed", ofCluster)
 	m.fires("SluiceClusterCertificateExpiring", ofCluster)
 	m.await(time.Minute, m.hasData(fmt.Sprintf(`sluice_cluster_certificate_expiration_timestamp_seconds{%s} == %d`, ofCluster, until.Unix())))

@@ -147,7 +147,7 @@ func (c *cluster) refusedOption() {
 		if err != nil {
 			return err
 		}
-		if value, set := config[good].Synonym(good, observed.SourceDefault); set {
+		if value, set := config[good].Synonym(good, observed.SourceClusterWide); set {
 			return fmt.Errorf("%s is still set to %s", good, value)
 		}
 		return nil

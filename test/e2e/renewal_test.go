@@ -194,7 +194,7 @@ func (c *cluster) hasReplaced(old string) {
 		if err := c.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: brokerpod.TrustConfigMapName(name)}, trust); err != nil {
 			return err
 		}
-		signer, trusted := c.secretData(name+"-cluster-ca", corev1.TLSCertKey), trust.Data[brokerconfig.FileClusterCA]
+		signer, trusted := c.secretData(name+"-cluster-ca", corev1.TLSCertKey), trust.Data[brokerconfig.ClusterCAFile]
 		if signer == old || strings.TrimSpace(trusted) != strings.TrimSpace(signer) {
 			return fmt.Errorf("the CA is not replaced: the signing one is new: %t, and the nodes trust %d", signer != old, strings.Count(trusted, "BEGIN"))
 		}

@@ -117,7 +117,7 @@ END`)
 func (c *cluster) awaitCause(phrase string) screen {
 	c.t.Helper()
 	return c.awaitReport(func(r status.Report) bool {
-		return slices.ContainsFunc(r.Clusters[0].Causes, func(item status.Item) bool { return strings.Contains(item.Message, phrase) })
+		return slices.ContainsFunc(r.Clusters[0].PodDownCauses, func(item status.Item) bool { return strings.Contains(item.Message, phrase) })
 	})
 }
 

@@ -61,7 +61,7 @@ func (c *cluster) awaitStatus(reason string) screen {
 	c.t.Helper()
 	return c.awaitReport(func(r status.Report) bool {
 		k := r.Clusters[0]
-		all := slices.Concat(r.Operators[0].Problems, k.Causes, k.Health.Problems, k.Topics.NotReady, k.Moving, k.Waiting, k.Warnings)
+		all := slices.Concat(r.Operators[0].Problems, k.PodDownCauses, k.Health.Problems, k.Topics.NotReady, k.Moving, k.Waiting, k.Warnings)
 		return slices.ContainsFunc(all, func(item status.Item) bool { return item.Reason == reason })
 	})
 }
@@ -71,7 +71,7 @@ func (c *cluster) awaitQuietStatus() {
 	c.t.Helper()
 	c.awaitReport(func(r status.Report) bool {
 		k := r.Clusters[0]
-		return k.Health.State == health.Healthy && len(k.Topics.NotReady)+len(k.Moving)+len(k.Waiting)+len(r.Unread) == 0
+		return k.Health.State == health.Healthy && len(k.Topics.NotReady)+len(k.Moving)+len(k.Waiting)+len(r.FailedRequests) == 0
 	})
 }
 

@@ -100,7 +100,7 @@ func TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts(t *testi
 		kubectl create rolebinding reader -n kafka --role=reader --user=reader`)
 	t.Log("\n" + c.shell(statusCommandAsReader))
 	if r := c.statusReport(statusCommandAsReader); r.Clusters[0].Topics.Ready != 1 || r.Clusters[0].Health.State != health.Unknown ||
-		!slices.Contains(r.Unread, status.Unread{Verb: "get", Resource: "configmaps", Namespace: namespace}) {
+		!slices.Contains(r.FailedRequests, status.FailedRequest{Verb: "get", Resource: "configmaps", Namespace: namespace}) {
 		t.Errorf("%+v", r)
 	}
 

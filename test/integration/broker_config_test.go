@@ -230,7 +230,7 @@ func (c *configured) leaves(t *testing.T) {
 	})
 }
 
-func (c *configured) diff(t *testing.T) (brokerconfig.BrokerChange, brokerconfig.DefaultChange) {
+func (c *configured) diff(t *testing.T) (brokerconfig.BrokerChange, brokerconfig.ClusterWideChange) {
 	t.Helper()
 	config := apiv1.Config{}
 	for name, value := range c.options {
@@ -254,8 +254,8 @@ func (c *configured) diff(t *testing.T) (brokerconfig.BrokerChange, brokerconfig
 	live.Brokers = map[int32]observed.Value[observed.Config]{0: observed.From(c.client.BrokerConfig(ctx, 0))}
 	live.Default = observed.From(c.client.DefaultConfig(ctx))
 	live.Features = observed.From(c.client.Features(ctx))
-	broker, all := brokerconfig.DiffBroker(f, live), brokerconfig.DiffDefault([]brokerconfig.File{f}, live)
-	if err := errors.Join(broker.Unobserved, all.Unobserved, live.Features.Err()); err != nil {
+	broker, all := brokerconfig.DiffBroker(f, live), brokerconfig.DiffClusterWide([]brokerconfig.File{f}, live)
+	if err := errors.Join(broker.Unobserved, all.ObserveErr, live.Features.Err()); err != nil {
 		t.Fatal(err)
 	}
 	return broker, all
@@ -279,7 +279,7 @@ func (c *configured) step(t *testing.T, what string, broker, all []string) {
 	c.call(t, what, broker, all)
 	kafkatest.Eventually(t, func(context.Context) error {
 		left, leftAll := c.diff(t)
-		if ops := slices.Concat(left.Cordon, left.Options, leftAll.Options); len(ops) > 0 {
+		if ops := slices.Concat(left.Cordon, left.Options, leftAll.Ops); len(ops) > 0 {
 			return fmt.Errorf("%s: left to do: %v", what, written(ops))
 		}
 		return nil
@@ -293,7 +293,7 @@ func (c *configured) call(t *testing.T, what string, broker, all []string) {
 	if diff := cmp.Diff(broker, written(slices.Concat(change.Cordon, change.Options))); diff != "" {
 		t.Errorf("%s, of the broker, -want +got:\n%s", what, diff)
 	}
-	if diff := cmp.Diff(all, written(allChange.Options)); diff != "" {
+	if diff := cmp.Diff(all, written(allChange.Ops)); diff != "" {
 		t.Errorf("%s, of all brokers, -want +got:\n%s", what, diff)
 	}
 	c.calls.Take()
@@ -304,10 +304,10 @@ func (c *configured) call(t *testing.T, what string, broker, all []string) {
 		}
 		calls += min(1, len(ops))
 	}
-	if err := c.client.AlterDefaultConfig(t.Context(), kafkaOps(allChange.Options)); err != nil {
+	if err := c.client.AlterDefaultConfig(t.Context(), kafkaOps(allChange.Ops)); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
-	calls += min(1, len(allChange.Options))
+	calls += min(1, len(allChange.Ops))
 	if got := c.calls.Take()["IncrementalAlterConfigs"]; got != calls {
 		t.Errorf("%s: %d calls, want %d", what, got, calls)
 	}

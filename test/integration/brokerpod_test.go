@@ -123,7 +123,7 @@ func createsWhatIsMade(t *testing.T, cp *harness.ControlPlane, in brokerpod.Inpu
 		if err := cp.Client.Get(t.Context(), client.ObjectKeyFromObject(desired), claim); err != nil {
 			t.Fatal(err)
 		}
-		if _, what := brokerpod.ClaimChange(claim, desired); what != nil {
+		if _, what := brokerpod.UpdatedPVC(claim, desired); what != nil {
 			t.Errorf("claim %s as it was created would be changed: %v", desired.Name, what)
 		}
 	}

@@ -75,9 +75,9 @@ func (c *commandLine) checkPredictions(t *testing.T) {
 		t.Fatalf("exit codes %d and %d", brokerCode, rackCode)
 	}
 	c.stop(t, 3)
-	c.compareWithWrites(t, withoutBroker.Without[0])
+	c.compareWithWrites(t, withoutBroker.SimulatedOutages[0])
 	c.stop(t, 2)
-	c.compareWithWrites(t, withoutRack.Without[0])
+	c.compareWithWrites(t, withoutRack.SimulatedOutages[0])
 }
 
 // keepBrokerOneBehind throttles broker 1 so much that it lags in one topic, and never finishes the copies of two others.

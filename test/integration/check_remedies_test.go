@@ -329,7 +329,7 @@ func (c *onCall) failingControllers(t *testing.T) {
 	}
 	c.stop(t, 1)
 	c.reports(t, health.ControllersBehind)
-	if result, code := c.check(t, "--without-brokers", "2"); code != 1 || !result.Without[0].LosesQuorum {
+	if result, code := c.check(t, "--without-brokers", "2"); code != 1 || !result.SimulatedOutages[0].LosesQuorum {
 		t.Errorf("without a second voter: exit code %d", code)
 	}
 	succeeds(t, c.cluster.KillNode(2))

@@ -336,7 +336,7 @@ func (a *admin) defaults(t *testing.T) {
 			return err
 		}
 		for name, want := range map[string]string{"min.insync.replicas": "3", "log.retention.ms": "777777"} {
-			if got, ok := config[name].Synonym(name, observed.SourceDefault); !ok || got != want || config[name].Value != want {
+			if got, ok := config[name].Synonym(name, observed.SourceClusterWide); !ok || got != want || config[name].Value != want {
 				return fmt.Errorf("%s: %+v", name, config[name])
 			}
 		}

@@ -122,7 +122,7 @@ func columnsShowTheStateOfTopics(t *testing.T, cp *harness.ControlPlane, ns stri
 	}
 	ready := func(problems, warnings []topicplan.Problem) func(*apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
 		return func(kt *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
-			return topicplan.ReadyStatus(kt, topicplan.StatusInput{}, problems, warnings, time.Now())
+			return topicplan.ReconciledStatus(kt, topicplan.StatusInput{}, problems, warnings, time.Now())
 		}
 	}
 	fault := []topicplan.Problem{{Reason: apiv1.ReasonNotSupported, Message: "partitions cannot be decreased"}}

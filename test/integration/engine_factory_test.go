@@ -45,7 +45,7 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 	n := &mutualNodes{files: t.TempDir()}
 	n.replace(t, signer, signer)
 	classes := t.TempDir()
-	if err := os.WriteFile(filepath.Join(classes, brokerconfig.EngineFactory+".class"), brokerpod.EngineFactoryClass, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(classes, brokerconfig.SSLEngineFactoryClassName+".class"), brokerpod.EngineFactoryClass, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	options := map[string]string{
@@ -53,9 +53,9 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 		"inter.broker.listener.name":     mutualListener,
 		"ssl.client.auth":                "required",
 		"ssl.keystore.type":              "PEM",
-		"ssl.keystore.location":          filepath.Join(n.files, brokerconfig.FileNode),
+		"ssl.keystore.location":          filepath.Join(n.files, brokerconfig.NodeCertificateFile),
 		"ssl.truststore.type":            "PEM",
-		"ssl.truststore.location":        filepath.Join(n.files, brokerconfig.FileClusterCA),
+		"ssl.truststore.location":        filepath.Join(n.files, brokerconfig.ClusterCAFile),
 		// With one network thread, a listener sets up its connections in the order of their arrival.
 		"num.network.threads": "1",
 	}
@@ -84,7 +84,7 @@ func (n *mutualNodes) replace(t *testing.T, signer *kafka.Authority, trusted ...
 		cas = append(cas, a.CA()...)
 		pool.AppendCertsFromPEM(a.CA())
 	}
-	n.write(t, map[string][]byte{brokerconfig.FileNode: slices.Concat(key, certificate), brokerconfig.FileClusterCA: cas})
+	n.write(t, map[string][]byte{brokerconfig.NodeCertificateFile: slices.Concat(key, certificate), brokerconfig.ClusterCAFile: cas})
 	n.client.Store(&tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ServerName: "127.0.0.1"})
 }
 
@@ -251,10 +251,10 @@ func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	}
 	constants := regexp.MustCompile(`#\d+`)
 	code := func(folder string) string {
-		return constants.ReplaceAllString(run("javap", "-p", "-c", filepath.Join(folder, brokerconfig.EngineFactory+".class")), "")
+		return constants.ReplaceAllString(run("javap", "-p", "-c", filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".class")), "")
 	}
 	compiled := t.TempDir()
-	run("javac", "--release", "17", "-g:none", "-cp", filepath.Join(libs, "*"), "-d", compiled, filepath.Join(folder, brokerconfig.EngineFactory+".java"))
+	run("javac", "--release", "17", "-g:none", "-cp", filepath.Join(libs, "*"), "-d", compiled, filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".java"))
 	if diff := cmp.Diff(code(compiled), code(folder)); diff != "" {
 		t.Errorf("make generate-class was not run after a change (-source +embedded):\n%s", diff)
 	}
@@ -266,7 +266,7 @@ func TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites(t *testing.T) {
 	old, next := authority(t, "old"), authority(t, "next")
 	for _, version := range topicVersions() {
 		t.Run(version, func(t *testing.T) {
-			n := startMutualNodes(t, version, old, map[string]string{"ssl.engine.factory.class": brokerconfig.EngineFactory})
+			n := startMutualNodes(t, version, old, map[string]string{"ssl.engine.factory.class": brokerconfig.SSLEngineFactoryClassName})
 			c := n.connect(t)
 			createTopic(t, c, "written", "1", 0, 1)
 			written := write(t, c, "written")
@@ -283,7 +283,7 @@ func TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites(t *testing.T) {
 			}
 
 			// Broker 0 leads everything now, so it must create a new client to copy from the other broker.
-			n.write(t, map[string][]byte{brokerconfig.FileNode: nil, brokerconfig.FileClusterCA: nil})
+			n.write(t, map[string][]byte{brokerconfig.NodeCertificateFile: nil, brokerconfig.ClusterCAFile: nil})
 			createTopic(t, c, "copied", "2", 1, 0)
 			if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "copied"}).FirstErr(); err != nil {
 				t.Errorf("with empty files: %v", err)

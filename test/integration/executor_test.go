@@ -93,7 +93,7 @@ func (r *moved) drainBroker(t *testing.T) {
 	const rate = 2_500_000
 	got := r.until(t, executor.New(r.Client, made, clock.RealClock{}), executor.Settings{Throttle: rate}, ended)
 	took := time.Since(began)
-	least := time.Duration(float64(made.Busiest()) / rate * float64(time.Second))
+	least := time.Duration(float64(made.MaxBytesPerBroker()) / rate * float64(time.Second))
 	t.Logf("moved %d MB in %s, which is %.2f times the %s that no order of moves can beat", made.Bytes()>>20, took.Round(time.Second), took.Seconds()/least.Seconds(), least.Round(time.Second))
 	if got.State != executor.Done || got.Finished != len(made.Steps) {
 		t.Errorf("%+v", got)

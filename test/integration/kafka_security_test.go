@@ -361,7 +361,7 @@ func (w wrongWay) check(t *testing.T, s *secured) {
 		if err == nil {
 			return
 		}
-		if !kafkaclient.IsRetriable(err) || !kafkaclient.NotConnected(err) {
+		if !kafkaclient.IsRetriable(err) || !kafkaclient.IsConnectionFailure(err) {
 			t.Errorf("taken for a fault of the topic: %v", err)
 		}
 		for _, part := range w.says {

@@ -197,16 +197,16 @@ func (c *commandLine) predictWithoutPermissions(t *testing.T) {
 	c.logIn(t, "reader")
 	for _, step := range []struct {
 		grant   *kadm.ACLBuilder
-		unknown []loss.Figure
+		unknown []loss.ImpactPart
 	}{
-		{kadm.NewACLs().Topics("other").Operations(kadm.OpDescribe), []loss.Figure{loss.AllFigures}},
-		{kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), []loss.Figure{loss.ByteFigure, loss.GroupFigure}},
-		{kadm.NewACLs().Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), []loss.Figure{loss.GroupFigure}},
+		{kadm.NewACLs().Topics("other").Operations(kadm.OpDescribe), []loss.ImpactPart{loss.PartAll}},
+		{kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), []loss.ImpactPart{loss.PartBytes, loss.PartGroups}},
+		{kadm.NewACLs().Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), []loss.ImpactPart{loss.PartGroups}},
 		{kadm.NewACLs().Groups("*").Operations(kadm.OpDescribe), nil},
 	} {
 		c.allow(t, "reader", step.grant)
 		f := c.predict(t, cases.Short("retention.ms: -1").Topic("audit"), cases.Short("retention.ms: 86400000").Topic("audit"))["audit"]
-		if !slices.EqualFunc(f.Unknown, step.unknown, func(u loss.Unknown, want loss.Figure) bool { return u.Figure == want }) {
+		if !slices.EqualFunc(f.Unknown, step.unknown, func(u loss.Unknown, want loss.ImpactPart) bool { return u.Figure == want }) {
 			t.Errorf("unknown are %v, want %v", f.Unknown, step.unknown)
 		}
 	}
@@ -297,19 +297,19 @@ func (c *commandLine) predictWithHiddenTopics(t *testing.T) {
 	for _, step := range []struct {
 		name    string
 		grant   *kadm.ACLBuilder
-		unknown loss.Figure
+		unknown loss.ImpactPart
 	}{
-		{"no topic is visible", kadm.NewACLs().Groups("*").Operations(kadm.OpDescribe), loss.AllFigures},
-		{"the ACLs cannot be read", kadm.NewACLs().Topics("shop.orders").Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.TopicFigure},
-		{"the ACLs hide topics", kadm.NewACLs().Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.TopicFigure},
-		{"configs cannot be read", kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe), loss.TopicFigure},
+		{"no topic is visible", kadm.NewACLs().Groups("*").Operations(kadm.OpDescribe), loss.PartAll},
+		{"the ACLs cannot be read", kadm.NewACLs().Topics("shop.orders").Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.PartTopics},
+		{"the ACLs hide topics", kadm.NewACLs().Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.PartTopics},
+		{"configs cannot be read", kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe), loss.PartTopics},
 	} {
 		c.allow(t, "shop", step.grant)
 		f := c.predict(t, old, now)["my-cluster"]
 		if f == nil || len(f.Unknown) == 0 || f.Unknown[0].Figure != step.unknown {
 			t.Fatalf("%s: predicted %+v", step.name, f)
 		}
-		if step.unknown == loss.AllFigures {
+		if step.unknown == loss.PartAll {
 			continue
 		}
 		if *f.Records != (loss.Amount{Value: 10, Estimate: true}) {
@@ -377,7 +377,7 @@ func (c *commandLine) predictRemoval(t *testing.T) {
 }
 
 // predict returns the figures by the name of the resource.
-func (c *commandLine) predict(t *testing.T, old, now string) map[string]*loss.Figures {
+func (c *commandLine) predict(t *testing.T, old, now string) map[string]*loss.Impact {
 	t.Helper()
 	for name, text := range map[string]string{"old.yaml": old, "new.yaml": now} {
 		if err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600); err != nil {
@@ -387,13 +387,13 @@ func (c *commandLine) predict(t *testing.T, old, now string) map[string]*loss.Fi
 	var report struct {
 		Messages []struct {
 			Name, Message string
-			Loss          *loss.Figures
+			Loss          *loss.Impact
 		}
 	}
 	if err := json.Unmarshal(c.compareFiles(t, "json"), &report); err != nil {
 		t.Fatal(err)
 	}
-	figures := map[string]*loss.Figures{}
+	figures := map[string]*loss.Impact{}
 	for _, m := range report.Messages {
 		if t.Log(m.Message); m.Loss != nil {
 			figures[m.Name] = m.Loss

@@ -58,10 +58,10 @@ func TestGeneratedConfigDefinitionsMatchThoseInTheKafkaJars(t *testing.T) {
 			if options.OldestLevel != release.OldestLevel {
 				t.Errorf("the oldest metadata version is at level %d, in the table at %d; run `make generate-options`", options.OldestLevel, release.OldestLevel)
 			}
-			if diff := cmp.Diff(options.Topic, stored(version, configdef.TopicNames(), configdef.Topic)); diff != "" {
+			if diff := cmp.Diff(options.Topic, stored(version, configdef.TopicConfigNames(), configdef.Topic)); diff != "" {
 				t.Errorf("topic options (-Kafka +table; run `make generate-options`):\n%s", diff)
 			}
-			if diff := cmp.Diff(options.Broker, stored(version, configdef.BrokerNames(), configdef.Broker)); diff != "" {
+			if diff := cmp.Diff(options.Broker, stored(version, configdef.BrokerConfigNames(), configdef.Broker)); diff != "" {
 				t.Errorf("broker options (-Kafka +table; run `make generate-options`):\n%s", diff)
 			}
 		})
@@ -99,7 +99,7 @@ func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
-			readings, err := generate.Try(ctx, version, values)
+			readings, err := generate.ValidateValues(ctx, version, values)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -120,7 +120,7 @@ func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
 					if shown[o.Type] == nil {
 						shown[o.Type] = map[string]string{}
 					}
-					shown[o.Type][r.Value] = r.Shown
+					shown[o.Type][r.Value] = r.Formatted
 				}
 			}
 			compareAsKafka(t, shown)
@@ -145,7 +145,7 @@ func compareAsKafka(t *testing.T, shown map[configdef.Type]map[string]string) {
 	}
 }
 
-func optionOf(t *testing.T, version string, r generate.Reading) configdef.Option {
+func optionOf(t *testing.T, version string, r generate.ValidationResult) configdef.Option {
 	t.Helper()
 	find := configdef.Topic
 	if r.Scope == "broker" {

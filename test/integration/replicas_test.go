@@ -90,7 +90,7 @@ func (r *moved) restart(servers []string) {
 	r.whole.Helper()
 	r.Client, r.calls = kafkaClient(r.whole, servers)
 	// The disk of the machine may be fuller than is good for a broker.
-	r.engine = replicationfactor.New(r.Client, replicationfactor.Options{Limits: func(context.Context) (replicationfactor.Limits, error) {
+	r.engine = replicationfactor.New(r.Client, replicationfactor.Options{ClusterSettings: func(context.Context) (replicationfactor.Limits, error) {
 		return replicationfactor.Limits{DiskLimit: 0.93}, nil
 	}})
 }
@@ -304,7 +304,7 @@ func (r *moved) cordoned(t *testing.T) {
 		t.Fatal(err)
 	}
 	for topic, want := range map[string]string{"too-many": "left out: broker 2 (cordoned)", "holder": "broker 2, which holds a replica, is cordoned; clear cordoned.log.dirs"} {
-		if s := started[topic]; !errors.Is(s.Err, replicationfactor.ErrLeftOut) || !strings.Contains(s.Err.Error(), want) {
+		if s := started[topic]; !errors.Is(s.Err, replicationfactor.ErrCannotChangeNow) || !strings.Contains(s.Err.Error(), want) {
 			t.Errorf("%s: %+v, want %q", topic, s, want)
 		}
 	}
@@ -404,7 +404,7 @@ func (r *moved) stopped(t *testing.T) {
 	r.settled(t, "spared", exactly(0, 2))
 	r.settled(t, "lowered", exactly(0, 2))
 	started, err := r.engine.ChangeReplicas(t.Context(), map[string]int16{"spared": 3})
-	if s := started["spared"]; err != nil || !errors.Is(s.Err, replicationfactor.ErrLeftOut) || !strings.Contains(s.Err.Error(), "broker 1 (fenced") {
+	if s := started["spared"]; err != nil || !errors.Is(s.Err, replicationfactor.ErrCannotChangeNow) || !strings.Contains(s.Err.Error(), "broker 1 (fenced") {
 		t.Errorf("raised above the living brokers: %+v, %v", s, err)
 	}
 	// A replica on the stopped broker stays, and counts when the broker is back.

@@ -48,8 +48,8 @@ func TestAutoRebalanceStatusFieldIsValidUnderTheStrimziCRDs(t *testing.T) {
 	}
 	for mode, input := range map[string]autorebalance.Input{
 		apiv1.ModeImbalance:     {},
-		apiv1.ModeAddBrokers:    {Gained: []int32{1}},
-		apiv1.ModeRemoveBrokers: {Gained: []int32{1}, ScaleDown: scaledown.Decision{Cordon: []int32{2}, Drain: []int32{2}}},
+		apiv1.ModeAddBrokers:    {JustAdded: []int32{1}},
+		apiv1.ModeRemoveBrokers: {JustAdded: []int32{1}, ScaleDown: scaledown.Decision{Cordon: []int32{2}, Drain: []int32{2}}},
 	} {
 		input.Kafka, input.Staying, input.Observed, input.ScaleDown.Observed = kafka.DeepCopy(), []int32{0, 1}, seen, true
 		input.Kafka.Status = apiv1.KafkaStatus{KafkaVersion: "4.3.1", AutoRebalance: &apiv1.AutoRebalanceStatus{State: apiv1.AutoRebalanceIdle}}

@@ -150,8 +150,8 @@ func (w *simulated) Settle(observe func()) {
 	for resyncs := 0; w.reconciler != nil && wrote && resyncs <= len(configs); resyncs++ {
 		w.reconcile()
 		wrote = false
-		w.clock.Step(topicplan.BeliefTime)
-		w.queue.Add(batch.Resync, w.index.Keys()...)
+		w.clock.Step(topicplan.MaxPropagationDelay)
+		w.queue.Add(batch.PriorityResync, w.index.Keys()...)
 		w.reconcile()
 	}
 }

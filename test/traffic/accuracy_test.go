@@ -37,7 +37,7 @@ var measuredTopics = map[string]map[string]string{
 // withoutOptions is a user who lacks DESCRIBE_CONFIGS.
 type withoutOptions struct{ traffic.Kafka }
 
-func (withoutOptions) Storage(context.Context, []string) (map[string]observed.Storage, error) {
+func (withoutOptions) Storage(context.Context, []string) (map[string]observed.CompactionAndCompression, error) {
 	return nil, nil
 }
 

@@ -42,7 +42,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 		}
 	}()
 
-	resource := rule.Resource{Kind: req.Kind.Kind, Namespace: req.Namespace, Name: req.Name}
+	resource := rule.WarningSubject{Kind: req.Kind.Kind, Namespace: req.Namespace, Name: req.Name}
 	pod, err := readPod(req)
 	if err != nil {
 		logger.Info("Allowing an object that is not a pod", "reason", err.Error())

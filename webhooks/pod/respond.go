@@ -21,7 +21,7 @@ import (
 // replace or remove. resource is the pod's kind, namespace and name, which are added to each warning. The patch is built by
 // hand instead of by a diff against the decoded pod. Decoding drops the fields of newer Kubernetes versions, so a diff would
 // remove them from the pod.
-func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
+func respond(resource rule.WarningSubject, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {
 		result.Warnings = append(result.Warnings, rule.Finding{Severity: rule.Warn, Path: w.Path, Message: w.Message})

@@ -68,7 +68,7 @@ func Metadata(ctx context.Context, admin Admin, clusterID string, read func(cont
 	if err != nil {
 		return notObserved(err)
 	}
-	return observed.Cluster{Registration: observed.Known(view.Registration), Partitions: observed.From(view.Current()), Quorum: view.Quorum}
+	return observed.Cluster{Registration: observed.Known(view.Registration), Partitions: observed.From(view.FreshPartitions()), Quorum: view.Quorum}
 }
 
 // Replicas queries Kafka, and returns the registered brokers and the partitions, which list their replicas.

@@ -70,7 +70,7 @@ func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (hasPending bool)
 	for brokerID, pendingOps := range r.configChanges {
 		source, observedConfig := observed.SourceBroker, observation.Configs[brokerID]
 		if brokerID == AllBrokers {
-			source, observedConfig = observed.SourceDefault, observation.Default
+			source, observedConfig = observed.SourceClusterWide, observation.Default
 		}
 		config, ok := observedConfig.Get()
 		if !ok {

@@ -17,7 +17,7 @@ func TestOperatorSeesItsConfigChangesBeforeBrokersReportThem(t *testing.T) {
 	of := func(source observed.ConfigSource, value string) observed.ConfigSynonym {
 		return observed.ConfigSynonym{Name: option, Value: value, Source: source}
 	}
-	onBroker, forBrokers, inKafka := of(observed.SourceBroker, "1"), of(observed.SourceDefault, "2"), of(observed.SourceKafka, "3")
+	onBroker, forBrokers, inKafka := of(observed.SourceBroker, "1"), of(observed.SourceClusterWide, "2"), of(observed.SourceKafkaDefault, "3")
 	set, unset := kafka.ConfigOp{Name: option, Value: "1"}, kafka.ConfigOp{Name: option, Delete: true}
 	for name, tc := range map[string]struct {
 		sent     kafka.ConfigOp

@@ -260,7 +260,7 @@ func (k *Kafka) UpdateMetadataVersion(ctx context.Context, version string) error
 	}
 	for _, id := range k.registeredIDs() {
 		r, _, ok := configdef.ReleaseOf(k.brokers[id].version)
-		if !ok || !r.RunsAt(version) {
+		if !ok || !r.SupportsMetadataVersion(version) {
 			return kafkaError(95, "INVALID_UPDATE_VERSION", fmt.Sprintf("broker %d does not support %s", id, version))
 		}
 	}

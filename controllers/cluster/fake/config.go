@@ -30,7 +30,7 @@ func (k *Kafka) BrokerConfig(ctx context.Context, id int32) (observed.Config, er
 		return nil, err
 	}
 	names := map[string]bool{}
-	for _, n := range configdef.BrokerNames() {
+	for _, n := range configdef.BrokerConfigNames() {
 		if _, ok := configdef.Broker(b.version, n); ok {
 			names[n] = true
 		}
@@ -62,11 +62,11 @@ func (k *Kafka) configEntry(b *broker, id int32, name string) observed.ConfigEnt
 	value, ok := k.configsInEffect[id][name]
 	add(value, observed.SourceBroker, ok)
 	value, ok = k.defaultConfigs[name]
-	add(value, observed.SourceDefault, ok)
+	add(value, observed.SourceClusterWide, ok)
 	value, ok = b.staticConfigs[name]
 	add(value, observed.SourceStatic, ok)
 	if known && definition.Default != nil {
-		add(*definition.Default, observed.SourceKafka, true)
+		add(*definition.Default, observed.SourceKafkaDefault, true)
 	}
 	if len(e.Synonyms) > 0 {
 		e.Value = e.Synonyms[0].Value
@@ -84,7 +84,7 @@ func (k *Kafka) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	entries := observed.Config{}
 	for name, value := range k.defaultConfigs {
 		entries[name] = observed.ConfigEntry{Value: value, Synonyms: []observed.ConfigSynonym{
-			{Name: name, Value: value, Source: observed.SourceDefault},
+			{Name: name, Value: value, Source: observed.SourceClusterWide},
 		}}
 	}
 	return entries, err

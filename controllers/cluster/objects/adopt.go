@@ -23,7 +23,7 @@ import (
 // other than the Kafka or the object's node pool, which are the owners that Strimzi sets.
 func isWrittenByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 	labels := o.GetLabels()
-	return labels[apiv1.LabelManagedBy] == podsets.Strimzi && labels[apiv1.LabelCluster] == kafka.Name &&
+	return labels[apiv1.LabelManagedBy] == podsets.ManagedByStrimzi && labels[apiv1.LabelCluster] == kafka.Name &&
 		!slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool {
 			return (!isKafka(r) || r.Name != kafka.Name) && (!isPool(r) || r.Name != labels[apiv1.LabelPoolName])
 		})
@@ -73,7 +73,7 @@ func (w *Writer) adoptPVC(ctx context.Context, desired *corev1.PersistentVolumeC
 	}
 	for i := range list.Items {
 		live := &list.Items[i]
-		adopted, _ := brokerpod.ClaimChange(live, desired)
+		adopted, _ := brokerpod.UpdatedPVC(live, desired)
 		if adopted == nil || !mayAdopt(live, w.kafka, c) {
 			continue
 		}

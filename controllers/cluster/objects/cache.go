@@ -27,7 +27,7 @@ func NewCache(mgr ctrl.Manager, namespaces map[string]cache.Config, certificates
 	if err != nil {
 		return nil, err
 	}
-	stubsOnly := cache.ByObject{Label: labels.NewSelector().Add(*managedBySluice, *hasClusterLabel), Transform: labelled.Stub}
+	stubsOnly := cache.ByObject{Label: labels.NewSelector().Add(*managedBySluice, *hasClusterLabel), Transform: labelled.StripContents}
 	objects := map[client.Object]cache.ByObject{
 		&corev1.Pod{}: stubsOnly, &corev1.ConfigMap{}: stubsOnly, &corev1.PersistentVolumeClaim{}: stubsOnly,
 		&corev1.Service{}: stubsOnly, &policyv1.PodDisruptionBudget{}: stubsOnly,

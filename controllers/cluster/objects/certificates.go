@@ -40,7 +40,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	if err := r.readUncachedCASecrets(ctx, k, s); err != nil {
 		return err
 	}
-	installed, err := served.Serves(r.Mapper, served.CertManager)
+	installed, err := served.IsKindInstalled(r.Mapper, served.CertManager)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 // An unrelated Secret that merely has the name of one of the cluster's CAs is left out of s.Secrets, because the operator may
 // overwrite any Secret listed there.
 func (r Reader) readUncachedCASecrets(ctx context.Context, k types.NamespacedName, s *plan.State) error {
-	for _, name := range clustercerts.NamesOfCAs(k.Name) {
+	for _, name := range clustercerts.CASecretNames(k.Name) {
 		if s.Secrets[name] != nil {
 			continue
 		}
@@ -109,7 +109,7 @@ func isStrimziStyleCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
 	if secret.Labels[apiv1.LabelKind] != apiv1.KindKafka || secret.Labels[apiv1.LabelCluster] != kafka.Name {
 		return false
 	}
-	return !hasOtherOwner(secret, kafka) || clustercerts.DeclaresCA(kafka, secret.Name) && !slices.ContainsFunc(secret.OwnerReferences, isKafka)
+	return !hasOtherOwner(secret, kafka) || clustercerts.DeclaresUserProvidedCA(kafka, secret.Name) && !slices.ContainsFunc(secret.OwnerReferences, isKafka)
 }
 
 // readSecret reads a Secret from the API server. It returns nil if the Secret does not exist.

@@ -90,5 +90,5 @@ func useForeignIssuer(s *plan.State, named bool) *corev1.Secret {
 }
 
 func issueForeign(s *plan.State, pod string, foreign *corev1.Secret) {
-	s.Secrets[brokerpod.ListenerCertificate(pod)] = &corev1.Secret{ObjectMeta: foreign.ObjectMeta, Data: map[string][]byte{"tls-combined.pem": foreign.Data["tls-combined.pem"]}}
+	s.Secrets[brokerpod.ListenerCertSecretName(pod)] = &corev1.Secret{ObjectMeta: foreign.ObjectMeta, Data: map[string][]byte{"tls-combined.pem": foreign.Data["tls-combined.pem"]}}
 }

@@ -188,7 +188,7 @@ func (n *nameConflicts) message(kafka *apiv1.Kafka) string {
 // describeAlternative suggests what the user can do instead of renaming the Kafka. It never suggests deleting a Secret, which may
 // hold the only copy of a CA's key.
 func (n *nameConflicts) describeAlternative(kafka *apiv1.Kafka) string {
-	caSecrets := slices.DeleteFunc(clustercerts.NamesOfCAs(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
+	caSecrets := slices.DeleteFunc(clustercerts.CASecretNames(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
 	switch {
 	case len(caSecrets) > 0:
 		return ", or, to use these Secrets as your own CA, set generateCertificateAuthority: false and run " +

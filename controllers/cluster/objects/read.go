@@ -108,7 +108,7 @@ func (r Reader) readStrimziObjects(ctx context.Context, k types.NamespacedName, 
 	if s.PodSets, err = podsets.Of(ctx, r.Mapper, r.Live, k); err != nil {
 		return err
 	}
-	pods, err := podsets.PodsOf(ctx, r.Live, k, podsets.Strimzi)
+	pods, err := podsets.PodsOf(ctx, r.Live, k, podsets.ManagedByStrimzi)
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (r Reader) readStrimziObjects(ctx context.Context, k types.NamespacedName, 
 	// run the cluster, which the pod count in a StrimziPodSet's status shows. This is read only when needed, because whole
 	// StrimziPodSets are large.
 	if s.IsContested() && len(s.Pods) == 0 {
-		s.PodSetsHadPods, err = podsets.HadPods(ctx, r.Mapper, r.Live, k)
+		s.PodSetsHadPods, err = podsets.StrimziControlledPods(ctx, r.Mapper, r.Live, k)
 	}
 	return err
 }

@@ -151,7 +151,7 @@ func TestClustersOfEarlierReleasesKeepTheirExternalAccessAndMetrics(t *testing.T
 			s := readReleased(t, stored.Fourth, file)
 			var external []string
 			for _, name := range slices.Sorted(maps.Keys(s.Services)) {
-				if brokerpod.HasListenerLabel(s.Services[name].Spec.Selector) {
+				if brokerpod.HasLabelForAnyListener(s.Services[name].Spec.Selector) {
 					external = append(external, name)
 				}
 			}
@@ -218,7 +218,7 @@ func isOnlyKeptFromPruning(c plan.Change) bool {
 		return false
 	}
 	want := live.DeepCopy()
-	want.Annotations = brokerpod.NotPruned(want.Annotations)
+	want.Annotations = brokerpod.WithArgoCDNoPrune(want.Annotations)
 	return reflect.DeepEqual(c.Object, want)
 }
 
@@ -286,12 +286,12 @@ func TestControllerRevisionsOfEarlierReleasesAreDecodedCompletely(t *testing.T) 
 	} {
 		pods := stored.Objects[corev1.Pod](t, from.release, from.file)
 		for _, r := range stored.Objects[appsv1.ControllerRevision](t, from.release, from.file) {
-			parts, err := brokerpod.ReadAccepted(r)
+			parts, err := brokerpod.DecodeControllerRevision(r)
 			if err != nil {
 				t.Fatal(err)
 			}
 			stored.WantKept(t, r.Data.Raw, parts)
-			if !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return brokerpod.AcceptedName(pod) == r.Name }) {
+			if !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return brokerpod.ControllerRevisionName(pod) == r.Name }) {
 				t.Errorf("no pod finds its ControllerRevision %s", r.Name)
 			}
 		}

@@ -30,10 +30,10 @@ import (
 func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1.ListenerAddress, missing string) {
 	all := map[int64]apiv1.ListenerAddress{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		if !n.Broker || !brokerconfig.NeedsExternalAccess(l) {
+		if !n.Broker || !brokerconfig.IsExternalOrCustomized(l) {
 			continue
 		}
-		override, err := brokerconfig.ConfigurationOf(l).Of(n)
+		override, err := brokerconfig.ConfigurationOf(l).ForBroker(n)
 		name := brokerpod.BrokerServiceName(p.kafka.Name, n, l)
 		service, a := s.Services[name], apiv1.ListenerAddress{Host: s.podHost(n.Pod), Port: l.Port}
 		if brokerconfig.IsExternal(l) {
@@ -85,7 +85,7 @@ func (s *State) podHost(pod string) string {
 // advertisedHostTemplate ends the deadlock, because it gives the brokers a host to start with. A user who creates no DNS
 // records for these hosts removes advertisedHostTemplate again once the Services have addresses.
 func (p *Plan) describePendingAddresses(s *State) string {
-	message := words.List(p.addressAndCertificateWaits, words.Few)
+	message := words.List(p.addressAndCertificateWaits, words.DefaultListLimit)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		if l.Type == apiv1.ListenerLoadBalancer && slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.awaitsServiceWithoutEndpoints(s, l) }) {
 			message += fmt.Sprintf("; if your load balancers get an address only once they have endpoints, they and the brokers wait for each other: "+
@@ -227,10 +227,10 @@ func (n *Node) configuredEndpoints() []brokerconfig.Endpoint {
 func (s *State) certificateSecretFor(pod string, e brokerconfig.Endpoint) string {
 	switch {
 	case e.Host == s.podHost(pod):
-	case e.Certificate == brokerconfig.FileNode:
-		return brokerpod.NodeCertificate(pod)
-	case e.Certificate == brokerconfig.FileListeners:
-		return brokerpod.ListenerCertificate(pod)
+	case e.Certificate == brokerconfig.NodeCertificateFile:
+		return brokerpod.NodeCertSecretName(pod)
+	case e.Certificate == brokerconfig.ListenerCertificateFile:
+		return brokerpod.ListenerCertSecretName(pod)
 	}
 	return ""
 }

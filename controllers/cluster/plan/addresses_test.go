@@ -15,7 +15,7 @@ import (
 // uncertifiedNodePort has one broker with a TLS node port on a Kubernetes node at 192.0.2.2, and no certificate for that address.
 func uncertifiedNodePort() (*Plan, *State) {
 	file := "advertised.listeners=OUT-9095://" + brokerconfig.NodePlaceholder("") + ":32000\n" +
-		"listener.name.out-9095.ssl.keystore.location=/tls/" + brokerconfig.FileNode + "\n"
+		"listener.name.out-9095.ssl.keystore.location=/tls/" + brokerconfig.NodeCertificateFile + "\n"
 	cm := &corev1.ConfigMap{Data: map[string]string{brokerpod.KeyServerConfig: file}}
 	return &Plan{Nodes: []Node{{Node: nodepool.Node{Pod: "b-0", Broker: true}, configMap: cm, mayAwaitCertificate: true}}}, &State{
 		Kafka:         &apiv1.Kafka{},

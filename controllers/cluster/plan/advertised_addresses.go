@@ -118,7 +118,7 @@ func (p *Plan) changedLoadBalancers(n *Node, pod *corev1.Pod, file brokerconfig.
 	}
 	running, oldHosts, newHosts := n.configuredEndpoints(), map[int64]string{}, map[int64]string{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		override, _ := brokerconfig.ConfigurationOf(l).Of(n.Node)
+		override, _ := brokerconfig.ConfigurationOf(l).ForBroker(n.Node)
 		oldHost, newHost := hostOfListener(running, l.Port), n.advertisedAddresses[l.Port].Host
 		if l.Type == apiv1.ListenerLoadBalancer && override.AdvertisedHost == "" && oldHost != "" && newHost != "" && oldHost != newHost {
 			oldHosts[l.Port], newHosts[l.Port] = oldHost, newHost
@@ -128,8 +128,8 @@ func (p *Plan) changedLoadBalancers(n *Node, pod *corev1.Pod, file brokerconfig.
 		return nil
 	}
 	// Render the next pod with the old hosts. If the result equals the running pod, nothing but the hosts has changed.
-	file.Options = maps.Clone(file.Options)
-	file.Options[brokerconfig.AdvertisedListeners] = formatEndpoints(withHosts(brokerconfig.Endpoints(file.Options), oldHosts))
+	file.Configs = maps.Clone(file.Configs)
+	file.Configs[brokerconfig.AdvertisedListeners] = formatEndpoints(withHosts(brokerconfig.Endpoints(file.Configs), oldHosts))
 	in := n.input
 	in.ConfigurationHash = file.Hash()
 	if unchanged, err := brokerpod.Pod(in); err != nil || brokerpod.Revision(unchanged) != brokerpod.Revision(pod) {
@@ -250,7 +250,7 @@ func (p *Plan) describeOutdatedAddresses(s *State) string {
 	var messages []string
 	add := func(brokers []string, next string) {
 		if len(brokers) > 0 {
-			messages = append(messages, words.List(brokers, words.Few)+": "+next)
+			messages = append(messages, words.List(brokers, words.DefaultListLimit)+": "+next)
 		}
 	}
 	add(automatic, "Sluice restarts a broker when its new address has lasted for two minutes and its pod is ready")
@@ -270,7 +270,7 @@ func (s *State) describeWrongFamilyAddresses(n Node) (all []string) {
 	}
 	for _, e := range n.configuredEndpoints() {
 		host, families := s.resolveHost(n.Node, e.ListenerPort(), e.Host), s.ipFamilies(n.Node, e.ListenerPort())
-		if brokerconfig.HasNodePlaceholder(e.Host) && !brokerconfig.IsServed(host, families) {
+		if brokerconfig.HasNodePlaceholder(e.Host) && !brokerconfig.MatchesIPFamilies(host, families) {
 			all = append(all, fmt.Sprintf("broker %d advertises %s, but its node port is served only over %s",
 				n.ID, net.JoinHostPort(host, e.Port), families[0]))
 		}
@@ -293,12 +293,12 @@ func (p *Plan) describeSharedAddresses(s *State) string {
 	var shared []string
 	for _, address := range slices.Sorted(maps.Keys(brokers)) {
 		if ids := brokers[address]; len(ids) > 1 {
-			shared = append(shared, words.Brokers(ids, words.Few)+" advertise "+address)
+			shared = append(shared, words.Brokers(ids, words.DefaultListLimit)+" advertise "+address)
 		}
 	}
 	if len(shared) == 0 {
 		return ""
 	}
-	return words.List(shared, words.Few) + ", where clients can reach only one broker: give each broker's load balancer its own address, " +
+	return words.List(shared, words.DefaultListLimit) + ", where clients can reach only one broker: give each broker's load balancer its own address, " +
 		"use a listener of type nodeport without advertised ports, or make advertisedHostTemplate or advertisedPortTemplate depend on {nodeId}"
 }

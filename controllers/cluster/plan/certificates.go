@@ -26,13 +26,13 @@ func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 	// s.Trust is the ConfigMap with the CAs that the nodes trust, or nil.
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
 		Kafka: p.kafka, Nodes: p.nodesNeedingCertificates(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets,
-		IssuerCA: s.IssuerCA, Trust: s.Trust, Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
+		IssuerCA: s.IssuerCA, TrustedCAsConfigMap: s.Trust, Issuers: s.Issuers, UnlabeledOrForeignSecrets: s.UnreadSecrets,
 		NoCertManager: s.NoCertManager,
 		// A new broker that has no pod because Sluice refuses to create its Service (it might be public) is not waited for.
 		NodesReady: !slices.ContainsFunc(p.Nodes, func(n Node) bool {
 			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.isBlockedByUnsafeService)
 		}),
-		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
+		Mounted: s.mountedSecrets(), Now: now, ClusterCanStartWithoutTLS: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
 		ExternalHosts: p.externalHosts(s, p.nodesNeedingCertificates(s)), ListenerCertificates: p.listenerCertificates(s),
 	})
 	for i := range p.Nodes {
@@ -87,7 +87,7 @@ func (p *Plan) delayNewNodes(s *State) {
 // clients cannot verify. alreadyServed reports that a running broker serves such a certificate, in which case the new node may
 // serve an unverified certificate too.
 func (n *Node) issuerWait(unverified []string, alreadyServed bool) issuerWait {
-	switch secret := brokerpod.ListenerCertificate(n.Pod); {
+	switch secret := brokerpod.ListenerCertSecretName(n.Pod); {
 	case !slices.Contains(brokerpod.CertificateSecrets(n.DesiredPod), secret):
 		return noWait
 	case slices.Contains(unverified, secret) && !alreadyServed:

@@ -65,7 +65,7 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 	}
 	if len(leftovers) > 0 {
 		slices.Sort(leftovers)
-		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(leftovers), words.Few))
+		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(leftovers), words.DefaultListLimit))
 	}
 	if len(s.Claims)+len(s.Pods) == 0 {
 		return "", nil // the pools' statuses may have an old ID, but no disk of that cluster is left
@@ -122,14 +122,14 @@ func (s *State) recordedClusterID() (string, error) {
 	case len(ids) > 1:
 		var clusters []string
 		for _, id := range ids {
-			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(objectsByID[id], words.Few), id))
+			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(objectsByID[id], words.DefaultListLimit), id))
 		}
 		return "", fmt.Errorf("%w: they belong to several Kafka clusters: %s. Keep the PVCs of one cluster and delete the others. "+
 			"To start a new, empty cluster instead, delete all PVCs: %s",
 			ErrKeptDisks, strings.Join(clusters, "; "), s.deletePVCsCommand())
 	case len(ids) == 1 && !isClusterID(ids[0]):
 		return "", fmt.Errorf("%w: %s has the annotation %s: %q, which is not the ID of a Kafka cluster. Set it to the cluster.id in meta.properties on the disk",
-			ErrKeptDisks, words.List(objectsByID[ids[0]], words.Few), apiv1.AnnotationClusterID, ids[0])
+			ErrKeptDisks, words.List(objectsByID[ids[0]], words.DefaultListLimit), apiv1.AnnotationClusterID, ids[0])
 	case len(ids) == 0 && len(s.Claims) > 0 && len(s.Pods) == 0:
 		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the PVCs with %s=ID, which is the cluster.id in meta.properties "+
 			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deletePVCsCommand())
@@ -168,12 +168,12 @@ func (p *Plan) checkControllerDisks(s *State) error {
 	// A controller's disk is unused if its pool was renamed, or has fewer replicas than in the earlier cluster.
 	if len(unused) > 0 {
 		return fmt.Errorf("%w: no node pool uses these disks of controllers: %s. Apply the pools of controllers as they were, with the same names "+
-			"and as many replicas, or delete these claims if they are not needed", ErrKeptDisks, words.List(unused, words.Few))
+			"and as many replicas, or delete these claims if they are not needed", ErrKeptDisks, words.List(unused, words.DefaultListLimit))
 	}
 	if 2*len(missing) >= len(controllers) {
 		return fmt.Errorf("%w: the cluster's metadata is missing, without which brokers set their partitions aside: these controllers have no disk "+
 			"of the earlier cluster: %s. Restore their claims or, for a new, empty cluster, delete all: %s",
-			ErrKeptDisks, words.List(missing, words.Few), s.deletePVCsCommand())
+			ErrKeptDisks, words.List(missing, words.DefaultListLimit), s.deletePVCsCommand())
 	}
 	return nil
 }

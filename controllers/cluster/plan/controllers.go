@@ -50,7 +50,7 @@ func (l *layout) refuseControllerChanges(s *State) {
 			continue
 		}
 		n.refusal = n.explainControllerRefusal()
-		n.broker, n.controller, n.UsedToBeBroker = n.wasBroker, n.wasController, nil
+		n.broker, n.controller, n.LosingBrokerRole = n.wasBroker, n.wasController, nil
 		if n.wasController || len(n.Current) == 0 {
 			n.Desired, n.Added, n.Removed = n.Current, nil, nil
 		}

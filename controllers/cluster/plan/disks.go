@@ -39,7 +39,7 @@ func (p *Plan) describeOfflineLogDirs(observation observed.Cluster) string {
 		return ""
 	}
 	return fmt.Sprintf("these log directories are offline after a disk error, and so are the replicas in them: %s. The pod's log names the error. "+
-		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.Few), apiv1.AnnotationManualRollingUpdate)
+		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.DefaultListLimit), apiv1.AnnotationManualRollingUpdate)
 }
 
 // formatPVCOfLogDir names the PVC of a log directory in parentheses; empty if the directory has no PVC.
@@ -73,7 +73,7 @@ func (p *Plan) describeStorageClassMismatches(s *State) string {
 			default:
 				bound = append(bound, description)
 				if advice == "" || nodepool.HasControllers(n.pool) {
-					advice = "in KafkaNodePool " + n.pool.Name + ", " + nodepool.AdviceForOtherDisks(n.pool)
+					advice = "in KafkaNodePool " + n.pool.Name + ", " + nodepool.AdviceForReplacingDisks(n.pool)
 				}
 			}
 		}
@@ -81,11 +81,11 @@ func (p *Plan) describeStorageClassMismatches(s *State) string {
 	var messages []string
 	if len(bound) > 0 {
 		messages = append(messages, fmt.Sprintf("the storage class of existing disks cannot change. These PersistentVolumeClaims keep theirs: %s. Only nodes and volumes "+
-			"that are added get the new class; %s", words.List(bound, words.Few), advice))
+			"that are added get the new class; %s", words.List(bound, words.DefaultListLimit), advice))
 	}
 	if len(unbound) > 0 {
 		messages = append(messages, fmt.Sprintf("these PersistentVolumeClaims have no disk yet, and their storage class is not that of their KafkaNodePool: %s. "+
-			"Delete them, then their pods: both are created again", words.List(unbound, words.Few)))
+			"Delete them, then their pods: both are created again", words.List(unbound, words.DefaultListLimit)))
 	}
 	return strings.Join(messages, ". ")
 }
@@ -134,7 +134,7 @@ func (p *Plan) describeVolumesAddedBack() string {
 	return fmt.Sprintf("a volume was removed and then added back, and these PersistentVolumeClaims still have its old data: %s. "+
 		"The brokers may have recreated that data on other disks, and Kafka does not start with two copies of a partition, "+
 		"so these pods are not changed: %s. To start with an empty volume, delete the PVCs or give the volume another id",
-		words.List(pvcs, words.Few), words.List(pods, words.Few))
+		words.List(pvcs, words.DefaultListLimit), words.List(pods, words.DefaultListLimit))
 }
 
 // terminatingPVCs returns the PVCs that are being deleted although a running pod mounts them. Kubernetes removes them as soon
@@ -165,7 +165,7 @@ func (p *Plan) describeTerminatingPVCs(s *State) string {
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were deleted, and their data is lost when their pods stop: %s. These pods are therefore not restarted: %s. "+
 		"To keep the data, set persistentVolumeReclaimPolicy: Retain on the PersistentVolumes. To get empty disks, delete the pods one by one "+
-		"once other nodes have all of the data", words.List(pvcs, words.Few), words.List(pods, words.Few))
+		"once other nodes have all of the data", words.List(pvcs, words.DefaultListLimit), words.List(pods, words.DefaultListLimit))
 }
 
 // describePVCsOfOtherClusters names the PVCs that are annotated with the ID of another Kafka cluster. Their pods are created
@@ -187,7 +187,7 @@ func (p *Plan) describePVCsOfOtherClusters(s *State) string {
 		return ""
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were kept from another Kafka cluster, and Kafka does not start on their disks: %s. "+
-		"To get empty disks, delete each of these PVCs and its pod", words.List(names, words.Few))
+		"To get empty disks, delete each of these PVCs and its pod", words.List(names, words.DefaultListLimit))
 }
 
 // removedVolumesWithReplicas describes the volumes that were removed from a broker's pool but may still hold replicas. A
@@ -272,7 +272,7 @@ func (p *Plan) describeRemovedVolumesWithReplicas(s *State, observation observed
 	}
 	return fmt.Sprintf("these volumes were removed from their node pools, but hold replicas that would be lost: %s. These brokers keep their volumes and are not restarted. "+
 		"Put the volumes back, and empty them first with a KafkaRebalance of mode %s. To lose the replicas, annotate the Kafka with %s: \"true\"",
-		words.List(volumes, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
+		words.List(volumes, words.DefaultListLimit), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
 // annotateRemovedVolumes returns the patches that keep apiv1.AnnotationVolumeRemoved up to date on the mounted PVCs. The

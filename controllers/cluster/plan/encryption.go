@@ -16,9 +16,9 @@ import (
 // one rolling restart.
 type encryption struct {
 	// stage is the stage that nodes get with their next restart, and lowestStage is the lowest stage that any node is in.
-	stage, lowestStage brokerconfig.Encryption
+	stage, lowestStage brokerconfig.EncryptionStage
 	// targetStage is the stage that the cluster moves to.
-	targetStage brokerconfig.Encryption
+	targetStage brokerconfig.EncryptionStage
 	// refusal says why a cluster that is not running yet must not start; empty if it may start.
 	refusal string
 }
@@ -77,7 +77,7 @@ func (s *State) initialEncryption() encryption {
 // nextStage returns the stage that nodes get with their next restart. When all nodes are in the same stage, the next stage is
 // one step closer to the target. During a rolling restart, nodes are in two stages, and all nodes get the stage that is closer
 // to the target. For example, nodes in stages 1 and 2 all get stage 2 on the way up, and stage 1 on the way down.
-func nextStage(lowest, highest, target brokerconfig.Encryption) brokerconfig.Encryption {
+func nextStage(lowest, highest, target brokerconfig.EncryptionStage) brokerconfig.EncryptionStage {
 	switch {
 	case lowest != highest && target >= highest:
 		return highest
@@ -92,8 +92,8 @@ func nextStage(lowest, highest, target brokerconfig.Encryption) brokerconfig.Enc
 }
 
 // encryptionStages returns the stages of all existing pods, and of the missing pods that will be recreated as they were.
-func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
-	var stages []brokerconfig.Encryption
+func (p *Plan) encryptionStages(s *State) []brokerconfig.EncryptionStage {
+	var stages []brokerconfig.EncryptionStage
 	for _, pod := range s.Pods {
 		stages = append(stages, brokerconfig.EncryptionOf(pod))
 	}
@@ -111,7 +111,7 @@ func (p *Plan) encryptionStages(s *State) []brokerconfig.Encryption {
 
 // usesTemporaryPorts reports whether nodes open the extra ports that are needed between the plain and the encrypted stage.
 func (e encryption) usesTemporaryPorts() bool {
-	isIntermediate := func(stage brokerconfig.Encryption) bool {
+	isIntermediate := func(stage brokerconfig.EncryptionStage) bool {
 		return stage > brokerconfig.Plain && stage < brokerconfig.Encrypted
 	}
 	return isIntermediate(e.stage) || isIntermediate(e.lowestStage)

@@ -15,24 +15,24 @@ func TestTLSBetweenNodesIsEnabledOrDisabledOneMigrationStageAtATime(t *testing.T
 	const plain, encrypted = brokerconfig.Plain, brokerconfig.Encrypted
 	for _, test := range []struct {
 		name          string
-		stages        []brokerconfig.Encryption
+		stages        []brokerconfig.EncryptionStage
 		annotation    string
 		noCertManager bool
-		want          brokerconfig.Encryption
+		want          brokerconfig.EncryptionStage
 	}{
 		{name: "new cluster", want: encrypted},
 		{name: "new cluster without cert-manager", noCertManager: true, want: plain},
 		{name: "new cluster that should be plain", annotation: "false", want: plain},
-		{name: "plain cluster, upgraded", stages: []brokerconfig.Encryption{plain, plain}, want: plain},
-		{name: "first step", stages: []brokerconfig.Encryption{plain, plain}, annotation: "true", want: brokerconfig.TemporaryOpened},
-		{name: "first step without cert-manager", stages: []brokerconfig.Encryption{plain}, annotation: "true", noCertManager: true, want: plain},
-		{name: "within a step", stages: []brokerconfig.Encryption{brokerconfig.TemporaryUsed, brokerconfig.TemporaryOpened}, annotation: "true", want: brokerconfig.TemporaryUsed},
-		{name: "the annotation is gone", stages: []brokerconfig.Encryption{brokerconfig.TemporaryUsed, brokerconfig.TemporaryUsed}, want: brokerconfig.PortsEncrypted},
-		{name: "back", stages: []brokerconfig.Encryption{brokerconfig.TemporaryUsed, brokerconfig.TemporaryOpened}, annotation: "false", want: brokerconfig.TemporaryOpened},
-		{name: "back from the end", stages: []brokerconfig.Encryption{encrypted, encrypted}, annotation: "false", want: brokerconfig.PortsUsed},
-		{name: "back without cert-manager", stages: []brokerconfig.Encryption{encrypted, encrypted}, annotation: "false", noCertManager: true, want: brokerconfig.PortsUsed},
-		{name: "cert-manager is gone", stages: []brokerconfig.Encryption{encrypted, encrypted}, noCertManager: true, want: encrypted},
-		{name: "a pod created by hand", stages: []brokerconfig.Encryption{encrypted, plain, encrypted}, want: encrypted},
+		{name: "plain cluster, upgraded", stages: []brokerconfig.EncryptionStage{plain, plain}, want: plain},
+		{name: "first step", stages: []brokerconfig.EncryptionStage{plain, plain}, annotation: "true", want: brokerconfig.TemporaryPortsOpen},
+		{name: "first step without cert-manager", stages: []brokerconfig.EncryptionStage{plain}, annotation: "true", noCertManager: true, want: plain},
+		{name: "within a step", stages: []brokerconfig.EncryptionStage{brokerconfig.ConnectsToTemporaryPorts, brokerconfig.TemporaryPortsOpen}, annotation: "true", want: brokerconfig.ConnectsToTemporaryPorts},
+		{name: "the annotation is gone", stages: []brokerconfig.EncryptionStage{brokerconfig.ConnectsToTemporaryPorts, brokerconfig.ConnectsToTemporaryPorts}, want: brokerconfig.UsualPortsEncrypted},
+		{name: "back", stages: []brokerconfig.EncryptionStage{brokerconfig.ConnectsToTemporaryPorts, brokerconfig.TemporaryPortsOpen}, annotation: "false", want: brokerconfig.TemporaryPortsOpen},
+		{name: "back from the end", stages: []brokerconfig.EncryptionStage{encrypted, encrypted}, annotation: "false", want: brokerconfig.ConnectsToUsualPorts},
+		{name: "back without cert-manager", stages: []brokerconfig.EncryptionStage{encrypted, encrypted}, annotation: "false", noCertManager: true, want: brokerconfig.ConnectsToUsualPorts},
+		{name: "cert-manager is gone", stages: []brokerconfig.EncryptionStage{encrypted, encrypted}, noCertManager: true, want: encrypted},
+		{name: "a pod created by hand", stages: []brokerconfig.EncryptionStage{encrypted, plain, encrypted}, want: encrypted},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &State{Kafka: &apiv1.Kafka{}, Pods: map[string]*corev1.Pod{}, NoCertManager: test.noCertManager}
@@ -64,7 +64,7 @@ func TestANewClusterThatAsksForEncryptionWaitsForCertManager(t *testing.T) {
 }
 
 func TestUserIsToldWhatToDoWhenCertManagerIsUnavailable(t *testing.T) {
-	for _, lowest := range []brokerconfig.Encryption{brokerconfig.Plain, brokerconfig.PortsUsed} {
+	for _, lowest := range []brokerconfig.EncryptionStage{brokerconfig.Plain, brokerconfig.ConnectsToUsualPorts} {
 		for name, test := range map[string]struct {
 			secrets map[string]*corev1.Secret
 			want    string
@@ -87,7 +87,7 @@ func TestWarningSaysAuthorizationIsNotEnforcedUntilNodesUseTLS(t *testing.T) {
 			t.Errorf("%s: without authorization it says %q", lowest, message)
 		}
 		s.Kafka.Spec.Kafka.Authorization = &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}
-		if reported := p.describeUnenforcedAuthorization(s) != ""; reported != (lowest < brokerconfig.PortsEncrypted) {
+		if reported := p.describeUnenforcedAuthorization(s) != ""; reported != (lowest < brokerconfig.UsualPortsEncrypted) {
 			t.Errorf("%s: reported: %v", lowest, reported)
 		}
 	}

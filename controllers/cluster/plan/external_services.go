@@ -41,8 +41,8 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		service := unused[name]
 		pod := nonBrokerPods[service.Labels[apiv1.LabelPodName]]
-		inUse := pod != nil && brokerpod.HasListenerLabel(pod.Labels)
-		if brokerpod.HasListenerLabel(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
+		inUse := pod != nil && brokerpod.HasLabelForAnyListener(pod.Labels)
+		if brokerpod.HasLabelForAnyListener(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
 			changes = append(changes, Change{Verb: Remove, Object: service, Reason: "its broker or its listener was removed"})
 		}
 	}

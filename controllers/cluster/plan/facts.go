@@ -28,7 +28,7 @@ func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.C
 			}
 		}
 	}
-	return facts.Next(s.Kafka, s.Facts, current, observation.At)
+	return facts.DesiredConfigMap(s.Kafka, s.Facts, current, observation.At)
 }
 
 // HasNewFacts reports whether the desired ConfigMap differs enough from the stored ConfigMap to be written.

@@ -66,7 +66,7 @@ func (p *Plan) explainHowToCheckControllers() string {
 			pods = append(pods, n.Pod)
 		}
 	}
-	return "The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
+	return "The controllers run in " + words.NounWithNames("pod", pods, nodepool.MaxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
 }
 
 // describeMissingReplicas returns the sentences to append to a warning about partitions. They say how to get the replicas on
@@ -83,11 +83,11 @@ func (p *Plan) describeMissingReplicas(brokers []int32) (text string) {
 	}
 	if len(pods) > 0 {
 		text = fmt.Sprintf(". The missing replicas are on %s: if this lasts, read the Events and the log there. "+
-			"Do not delete the PVCs, which may hold the only copy of some records", words.Named("pod", pods, words.Few))
+			"Do not delete the PVCs, which may hold the only copy of some records", words.NounWithNames("pod", pods, words.DefaultListLimit))
 	}
 	if len(removed) > 0 {
 		text += fmt.Sprintf(". No node pool has %s any more: annotate a pool with %s: \"[%s]\" and scale it up. Without their old disks, partitions that have no other replica come back empty",
-			words.Brokers(removed, words.Few), apiv1.AnnotationNextNodeIDs, words.Join(removed, ","))
+			words.Brokers(removed, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs, words.Join(removed, ","))
 	}
 	return text
 }
@@ -102,7 +102,7 @@ func (p *Plan) describeFullDisks(disks []health.Disk) string {
 		names = append(names, name)
 	}
 	return fmt.Sprintf("these disks are nearly full: %s. A broker stops when its last disk is full. Raise the size of the volume in the KafkaNodePool, "+
-		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\", which is the disk usage to get below", words.List(names, words.Few), apiv1.AnnotationRelieve)
+		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\", which is the disk usage to get below", words.List(names, words.DefaultListLimit), apiv1.AnnotationRelieve)
 }
 
 // DescribeEmptyDisks says which data a broker has lost because it starts with an empty disk. created has the objects that were
@@ -119,7 +119,7 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 	if !n.Broker || len(empty) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("Broker %d starts with an empty disk (%s). ", n.ID, words.List(empty, words.Few))
+	text := fmt.Sprintf("Broker %d starts with an empty disk (%s). ", n.ID, words.List(empty, words.DefaultListLimit))
 	partitions, known := observation.Partitions.Get()
 	switch {
 	case !known && len(s.controllerRevisionsOf(n.Pod)) > 0: // a node with a ControllerRevision has had a pod before
@@ -127,7 +127,7 @@ func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, create
 	case !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return slices.Contains(p.Replicas, n.ID) }):
 		return ""
 	}
-	onlyCopy, othersBehind := health.LostWith(n.ID, partitions)
+	onlyCopy, othersBehind := health.PartitionsDependingOn(n.ID, partitions)
 	var losses []string
 	if len(onlyCopy) > 0 {
 		loss := "The records of these partitions are gone, because they had no other replica: "

@@ -33,7 +33,7 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
 			if f.Rule == kafkarules.RuleRoleMissing {
 				missingRoles = append(missingRoles, resource+": "+f.Message)
 			}
-			return !validation.RuleOf(f).StopsCluster || f.Rule == kafkarules.RuleRoleMissing
+			return !validation.RuleOf(f).BlocksPodUpdates || f.Rule == kafkarules.RuleRoleMissing
 		})
 		for _, err := range r.Errors() {
 			faults = append(faults, resource+": "+err.Error())
@@ -42,7 +42,7 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
 	// Allow privileged pods here, so that they do not halt the whole cluster. If they are forbidden, rendering the affected
 	// pods fails later.
 	opts := rule.Options{AllowPrivilegedPods: true}
-	related := rule.Related{Kafka: kafka, Pools: pools, AllPools: true, SameSource: true}
+	related := rule.Related{Kafka: kafka, Pools: pools, HasAllPools: true, FromSameManifests: true}
 	add("Kafka "+s.Kafka.Name, validation.Validate(kafka, nil, related, opts))
 	for _, p := range s.Pools {
 		add("KafkaNodePool "+p.Name, validation.Validate(p, nil, related, opts))

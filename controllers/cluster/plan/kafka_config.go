@@ -41,13 +41,13 @@ func (p *Plan) startupFiles(s *State, files []brokerconfig.File, observation obs
 			continue // a new cluster has no earlier configs
 		}
 		// The callback reports whether a config keeps its old value.
-		startup[i] = files[i].Accepted(currentConfigs[i], func(name string) bool {
+		startup[i] = files[i].WithoutPendingChanges(currentConfigs[i], func(name string) bool {
 			isPending, answered := pending()
 			if answered {
 				return isPending[name]
 			}
 			value, isRefused := refused[name]
-			return isRefused && value == files[i].Options[name] || !isCrashLooping(s.Pods[n.Pod])
+			return isRefused && value == files[i].Configs[name] || !isCrashLooping(s.Pods[n.Pod])
 		})
 	}
 	return startup
@@ -60,7 +60,7 @@ func (s *State) configsOf(pod string) map[string]string {
 	// Before the operator stops a node, it stores the node's next ConfigMap, PVCs and pod in a second ControllerRevision, which
 	// comes first in this list.
 	if stored := s.controllerRevisionsOf(pod); len(stored) > 1 && !IsLive(s.Pods[pod]) {
-		if next, err := brokerpod.ReadAccepted(stored[0]); err == nil {
+		if next, err := brokerpod.DecodeControllerRevision(stored[0]); err == nil {
 			cm = next.ConfigMap
 		}
 	}
@@ -76,7 +76,7 @@ func pendingConfigs(files, startup []brokerconfig.File, refused map[string]strin
 	pending := map[string]bool{}
 	for i, f := range files {
 		for name := range f.Changes(startup[i]) {
-			if value, isRefused := refused[name]; !isRefused || value != f.Options[name] {
+			if value, isRefused := refused[name]; !isRefused || value != f.Configs[name] {
 				pending[name] = true
 			}
 		}
@@ -92,7 +92,7 @@ func (s *State) logDirsBeingEmptied() map[int32][]string {
 		if kafkarebalance.KafkaOf(rebalance) != s.Kafka.Name {
 			continue
 		}
-		for id, dirs := range kafkarebalance.EmptiedDirs(rebalance) {
+		for id, dirs := range kafkarebalance.DirsBeingEmptied(rebalance) {
 			all[id] = append(all[id], dirs...)
 		}
 	}
@@ -142,11 +142,11 @@ func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 // DefaultChange returns the changes to Kafka's cluster-wide defaults: the dynamic broker configs that apply to all brokers,
 // as set with kafka-configs.sh --entity-default.
 func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
-	return brokerconfig.DiffDefault(p.configFiles(), liveConfig(observation)).Options
+	return brokerconfig.DiffClusterWide(p.configFiles(), liveConfig(observation)).Ops
 }
 
 // DesiredOption returns the desired value of a config that is the same for all nodes.
-func (p *Plan) DesiredOption(name string) string { return p.Nodes[0].config.Options[name] }
+func (p *Plan) DesiredOption(name string) string { return p.Nodes[0].config.Configs[name] }
 
 func (p *Plan) configFiles() []brokerconfig.File {
 	files := make([]brokerconfig.File, 0, len(p.Nodes))

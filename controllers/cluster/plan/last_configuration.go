@@ -70,7 +70,7 @@ func (s *State) RestoreRevisions() {
 		annotations := map[string]string{apiv1.AnnotationRevision: unknownRevision}
 		if revisions := s.controllerRevisionsOf(name); len(revisions) > 0 {
 			// Use the oldest revision, because the latest may describe the pod that is going to replace this pod.
-			if parts, err := brokerpod.ReadAccepted(revisions[len(revisions)-1]); err == nil {
+			if parts, err := brokerpod.DecodeControllerRevision(revisions[len(revisions)-1]); err == nil {
 				maps.Copy(annotations, parts.Pod.Annotations)
 			}
 		}
@@ -92,14 +92,14 @@ func (s *State) lastObjectsWithOwner(name string) brokerpod.Parts {
 func (s *State) lastObjectsOf(name string) brokerpod.Parts {
 	pod, revisions := s.Pods[name], s.controllerRevisionsOf(name)
 	if pod != nil && s.ownsPod(pod) {
-		i := slices.IndexFunc(revisions, func(r *appsv1.ControllerRevision) bool { return r.Name == brokerpod.AcceptedName(pod) })
+		i := slices.IndexFunc(revisions, func(r *appsv1.ControllerRevision) bool { return r.Name == brokerpod.ControllerRevisionName(pod) })
 		if i < 0 {
 			return s.partsOfRunningPod(pod)
 		}
 		revisions = revisions[i:]
 	}
 	for _, r := range revisions {
-		if parts, err := brokerpod.ReadAccepted(r); err == nil && parts.Pod.Name == name {
+		if parts, err := brokerpod.DecodeControllerRevision(r); err == nil && parts.Pod.Name == name {
 			return parts
 		}
 	}
@@ -111,12 +111,12 @@ func (s *State) lastObjectsOf(name string) brokerpod.Parts {
 // pod stored there is preferred, because the restore may have added init containers to the live pod that can complete only
 // once.
 func (s *State) partsOfRunningPod(pod *corev1.Pod) brokerpod.Parts {
-	running := brokerpod.Parts{ConfigMap: s.ConfigMaps[pod.Name], Pod: brokerpod.Recreated(pod)}
+	running := brokerpod.Parts{ConfigMap: s.ConfigMaps[pod.Name], Pod: brokerpod.CopyForRecreation(pod)}
 	for _, r := range s.Revisions[pod.Name] {
-		if len(r.OwnerReferences) > 0 || r.Name != brokerpod.AcceptedName(pod) {
+		if len(r.OwnerReferences) > 0 || r.Name != brokerpod.ControllerRevisionName(pod) {
 			continue
 		}
-		if parts, err := brokerpod.ReadAccepted(r); err == nil && parts.Pod.Name == pod.Name {
+		if parts, err := brokerpod.DecodeControllerRevision(r); err == nil && parts.Pod.Name == pod.Name {
 			running.Pod = parts.Pod
 		}
 	}
@@ -167,7 +167,7 @@ func (n *Node) controllerRevisionChanges(s *State) ([]Change, error) {
 	owned, changes := s.removeUnownedRevisions(n.Pod)
 	names := map[string]bool{}
 	for _, parts := range all {
-		name := brokerpod.AcceptedName(parts.Pod)
+		name := brokerpod.ControllerRevisionName(parts.Pod)
 		if !names[name] && !s.isRevisionUnreadable(name) &&
 			!slices.ContainsFunc(owned, func(r *appsv1.ControllerRevision) bool { return r.Name == name }) {
 			store, err := s.Store(parts, int64(len(names)), "the parts of the node's pod are not stored")
@@ -196,7 +196,7 @@ func (s *State) Store(parts brokerpod.Parts, pending int64, reason string) (Chan
 	if stored := s.controllerRevisionsOf(parts.Pod.Name); len(stored) > 0 {
 		number += stored[0].Revision
 	}
-	r, err := brokerpod.StoreAccepted(s.Kafka, parts, number)
+	r, err := brokerpod.EncodeControllerRevision(s.Kafka, parts, number)
 	return Change{Verb: Create, Object: r, Reason: reason}, err
 }
 

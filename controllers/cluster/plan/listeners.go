@@ -20,7 +20,7 @@ import (
 // decideListeners finds the bootstrap addresses, and reports the listeners that cannot be used yet.
 func (p *Plan) decideListeners(s *State, now time.Time) {
 	for _, l := range s.Kafka.Spec.Kafka.Listeners {
-		if why := brokerconfig.WhyClosed(l); why != "" {
+		if why := brokerconfig.WhyUnsupported(l); why != "" {
 			p.warn(ReasonListenerNotOpened, "listener %s is not opened, because %s", l.Name, why)
 		}
 	}
@@ -103,7 +103,7 @@ func (p *Plan) clientFacingHosts(s *State, l apiv1.KafkaListener, pod string) []
 			hosts = append(hosts, s.resolveHost(n.Node, l.Port, n.advertisedAddresses[l.Port].Host))
 		}
 	}
-	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsCertificateName(host) })
+	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsValidSubjectAltName(host) })
 }
 
 // externalHosts returns the external hosts that each node's certificates must cover, by node ID. They include the hosts that
@@ -113,7 +113,7 @@ func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string
 	for _, n := range nodes {
 		var hosts []string
 		for _, l := range brokerconfig.Listeners(p.kafka) {
-			if n.Broker && l.TLS && brokerconfig.NeedsExternalAccess(l) && brokerconfig.ConfigurationOf(l).Certificate == nil {
+			if n.Broker && l.TLS && brokerconfig.IsExternalOrCustomized(l) && brokerconfig.ConfigurationOf(l).Certificate == nil {
 				hosts = append(hosts, p.clientFacingHosts(s, l, n.Pod)...)
 			}
 		}

@@ -105,9 +105,9 @@ func (p *Plan) describeEphemeralMetadata(s *State) string {
 		return ""
 	}
 	message := fmt.Sprintf("the cluster's metadata is on ephemeral volumes, and all topics are lost when these pods are deleted: %s. "+
-		"To keep topics, create the cluster with storage of type persistent-claim", words.List(names, words.Few))
+		"To keep topics, create the cluster with storage of type persistent-claim", words.List(names, words.DefaultListLimit))
 	if len(outdated) > 0 {
-		message += fmt.Sprintf(". A change needs a restart of %s, which is left to you: delete the pod to start with an empty cluster", words.List(outdated, words.Few))
+		message += fmt.Sprintf(". A change needs a restart of %s, which is left to you: delete the pod to start with an empty cluster", words.List(outdated, words.DefaultListLimit))
 	}
 	return message
 }
@@ -201,5 +201,5 @@ func MetadataMissing(waiting []*corev1.Pod, why string) string {
 	}
 	return fmt.Sprintf("these controllers have no metadata log on their disks, and wait because the cluster could lose all of its topics if they started: %s. "+
 		"Controllers that have the log must run first (%s). If they cannot, restore the disks, or copy the log from another node: "+
-		"see docs/guides/recovery.md under \"When controllers lost their disks\"", words.List(names, words.Few), why)
+		"see docs/guides/recovery.md under \"When controllers lost their disks\"", words.List(names, words.DefaultListLimit), why)
 }

@@ -84,7 +84,7 @@ func checkRules(text string) error {
 		if rule.Name != "" && rule.Pattern == "" {
 			return fmt.Errorf("rules[%d] has a name, and so needs a pattern", i)
 		}
-		if fault := component.ExpressionFault(rule.Pattern); fault != "" {
+		if fault := component.JavaRegexpProblem(rule.Pattern); fault != "" {
 			return fmt.Errorf("rules[%d].pattern: %s", i, fault)
 		}
 	}

@@ -112,7 +112,7 @@ func assignNodes(s *State, registration observed.Value[observed.Registration], r
 			current[id] = true
 		}
 		out.pools = append(out.pools, n)
-		want := nodepool.Desired(n.pool, ids, n.wasBroker)
+		want := nodepool.PoolToAssign(n.pool, ids, n.wasBroker)
 		if have := int64(len(ids)); want.Replicas > have && !answered && s.hasBrokersToAsk(currentIDs) {
 			want.Replicas = have
 			out.poolsAwaitingIDs = append(out.poolsAwaitingIDs, pool.Name)
@@ -277,5 +277,5 @@ func (s *State) describeIgnoredPools() string {
 		return ""
 	}
 	return fmt.Sprintf("these node pools have nodes of another Kafka cluster, and are ignored: %s. Restore their label %s",
-		words.List(s.OtherPools, words.Few), apiv1.LabelCluster)
+		words.List(s.OtherPools, words.DefaultListLimit), apiv1.LabelCluster)
 }

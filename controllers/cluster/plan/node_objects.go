@@ -38,10 +38,10 @@ func (p *Plan) renderNodes(s *State, observation observed.Cluster, refusedConfig
 		kafkas[i] = p.decideAddresses(s, n)
 		n.config = brokerconfig.Render(brokerconfig.Input{
 			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Controllers: controllers,
-			Version: p.versions.desired, Cordoned: p.Cordoned[n.ID], EmptiedDirs: emptied[n.ID], ListenerNames: listeners,
+			Version: p.versions.desired, Cordoned: p.Cordoned[n.ID], DirsToEmpty: emptied[n.ID], ListenerNames: listeners,
 			Encryption: p.encryption.stage, Advertised: n.advertisedAddresses,
 		})
-		n.podWaitsFor = cmp.Or(n.podWaitsFor, s.describeMissingCertificate(n.Pod, brokerconfig.Endpoints(n.config.Options)))
+		n.podWaitsFor = cmp.Or(n.podWaitsFor, s.describeMissingCertificate(n.Pod, brokerconfig.Endpoints(n.config.Configs)))
 		files[i] = n.config
 	}
 	// In the files that nodes start with, a changed dynamic config keeps its old value until the running brokers have the new value.
@@ -54,8 +54,8 @@ func (p *Plan) renderNodes(s *State, observation observed.Cluster, refusedConfig
 		n.input = brokerpod.Input{
 			Kafka: kafkas[i], Pool: n.pool, Node: n.Node, Version: p.versions.desired,
 			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: startupFiles[i].Hash(),
-			AssignsUsers: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
-			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(n.config.Options[brokerconfig.AdvertisedListeners]),
+			PlatformAssignsUIDs: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
+			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(n.config.Configs[brokerconfig.AdvertisedListeners]),
 			MetricsRules:     rulesOf(n.Pod), ExporterImage: opts.ExporterImage,
 		}
 		p.chooseParts(s, n, startupFiles[i], observation)
@@ -113,7 +113,7 @@ func (s *State) shouldUseNextParts(n *Node) bool {
 	if pod := s.Pods[n.Pod]; IsLive(pod) {
 		return brokerpod.Revision(pod) == brokerpod.Revision(n.Next.Pod)
 	}
-	stored, next := s.controllerRevisionsOf(n.Pod), brokerpod.AcceptedName(n.Next.Pod)
+	stored, next := s.controllerRevisionsOf(n.Pod), brokerpod.ControllerRevisionName(n.Next.Pod)
 	// The last condition is for an unreadable ControllerRevision that occupies the name for the next parts. A restart cannot
 	// store the next parts then, so without this condition the node would come back with its old parts and be restarted
 	// forever.
@@ -128,7 +128,7 @@ func (n *Node) useNextParts() {
 func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 	n.parts, n.DesiredPod, n.configMap = parts, parts.Pod, parts.ConfigMap
 	if n.Controller && n.DesiredPod != nil {
-		n.DesiredPod = brokerpod.WithMetadataWait(n.DesiredPod)
+		n.DesiredPod = brokerpod.WithMetadataLogInitContainer(n.DesiredPod)
 	}
 	n.pvcs = n.pvcsWithStoredParts(s)
 	if live := s.ConfigMaps[n.Pod]; live != nil && (IsLive(s.Pods[n.Pod]) || n.configMap == nil) {
@@ -147,8 +147,8 @@ func (n *Node) useParts(s *State, parts brokerpod.Parts) {
 func (n *Node) fallbacks(s *State) []Node {
 	var all []Node
 	for _, r := range s.controllerRevisionsOf(n.Pod) {
-		parts, err := brokerpod.ReadAccepted(r)
-		if err != nil || parts.Pod.Name != n.Pod || n.Next.Pod != nil && r.Name == brokerpod.AcceptedName(n.Next.Pod) {
+		parts, err := brokerpod.DecodeControllerRevision(r)
+		if err != nil || parts.Pod.Name != n.Pod || n.Next.Pod != nil && r.Name == brokerpod.ControllerRevisionName(n.Next.Pod) {
 			continue
 		}
 		before := *n
@@ -213,7 +213,7 @@ func (n *Node) pvcsWithStoredParts(s *State) []*corev1.PersistentVolumeClaim {
 	}
 	for name, c := range s.Claims {
 		if c.Labels[apiv1.LabelPodName] == n.Pod {
-			all[name] = brokerpod.IdentifiedClaim(n.input, c)
+			all[name] = brokerpod.PVCWithRolesAndClusterID(n.input, c)
 		}
 	}
 	for _, c := range n.pvcs {

@@ -177,7 +177,7 @@ func (n *Node) pvcChanges(s *State) []Change {
 		if pvc == nil {
 			mounted := slices.ContainsFunc(s.lastObjectsOf(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
 			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no PVC", WasMounted: mounted})
-		} else if resized, why := brokerpod.ClaimChange(pvc, desired); resized != nil {
+		} else if resized, why := brokerpod.UpdatedPVC(pvc, desired); resized != nil {
 			changes = append(changes, Change{Verb: Patch, Object: resized, Live: pvc, Reason: strings.Join(why, ", ")})
 		}
 	}
@@ -198,8 +198,8 @@ func (p *Plan) protectUnusedPVCs(s *State, plannedChanges []Change) []Change {
 	}
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		// ClaimChange adds the annotations for Argo CD, even if the desired PVC equals the live PVC.
-		if patched, why := brokerpod.ClaimChange(unused[name], unused[name]); patched != nil && len(patched.OwnerReferences) == 0 {
+		// UpdatedPVC adds the annotations for Argo CD, even if the desired PVC equals the live PVC.
+		if patched, why := brokerpod.UpdatedPVC(unused[name], unused[name]); patched != nil && len(patched.OwnerReferences) == 0 {
 			changes = append(changes, Change{Verb: Patch, Object: patched, Live: unused[name], Reason: strings.Join(why, ", ")})
 		}
 	}

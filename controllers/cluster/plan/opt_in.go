@@ -31,7 +31,7 @@ var optIns = []optIn{
 			for _, l := range brokerconfig.Listeners(k) {
 				if brokerconfig.IsExternal(l) {
 					names = append(names, "listener "+l.Name)
-				} else if brokerconfig.NeedsExternalAccess(l) {
+				} else if brokerconfig.IsExternalOrCustomized(l) {
 					names = append(names, "the configuration of listener "+l.Name)
 				}
 			}
@@ -46,7 +46,7 @@ var optIns = []optIn{
 				}
 			}
 		},
-		isUsedBy: func(pod *corev1.Pod) bool { return brokerpod.HasListenerLabel(pod.Labels) },
+		isUsedBy: func(pod *corev1.Pod) bool { return brokerpod.HasLabelForAnyListener(pod.Labels) },
 	},
 	{
 		annotation: apiv1.AnnotationBrokerMetrics,
@@ -77,7 +77,7 @@ func (p *Plan) decideOptIns(s *State) {
 		p.kafka = p.kafka.DeepCopy()
 		o.remove(p.kafka)
 		p.warn(apiv1.ReasonOptInRequired, "Sluice still ignores %s, so that it opens no port and restarts no node unasked. To opt in, with a rolling restart, run: %s",
-			words.List(settings, words.Few), words.Kubectl("annotate", "kafka", []string{s.Kafka.Name}, s.Kafka.Namespace, "--overwrite", o.annotation+"=true"))
+			words.List(settings, words.DefaultListLimit), words.Kubectl("annotate", "kafka", []string{s.Kafka.Name}, s.Kafka.Namespace, "--overwrite", o.annotation+"=true"))
 	}
 }
 

@@ -80,9 +80,9 @@ func (s *State) restartReason(n Node) string {
 	}
 	configChange := ""
 	if previous.ConfigMap != nil {
-		configChange = n.config.Change(previous.ConfigMap.Data[brokerpod.KeyServerConfig])
+		configChange = n.config.DescribeChange(previous.ConfigMap.Data[brokerpod.KeyServerConfig])
 	}
-	return truncate(cmp.Or(brokerpod.Change(previous.Pod, n.Next.Pod, configChange),
+	return truncate(cmp.Or(brokerpod.DescribeChange(previous.Pod, n.Next.Pod, configChange),
 		"its pod template changed, or this version of Sluice renders it differently"))
 }
 
@@ -111,7 +111,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 			entry.Broker, entry.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
 			entry.Revision, entry.Starting, entry.Failed = brokerpod.Revision(pod), isStarting(pod, now), isCrashLooping(pod)
 			// CordonedMachines has the cordoned Kubernetes nodes.
-			entry.Overdue, entry.Draining = isStuckTerminating(pod, now), s.CordonedMachines[pod.Spec.NodeName]
+			entry.Overdue, entry.OnCordonedKubernetesNode = isStuckTerminating(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
 		// Two kinds of pods are not restarted. A pod with a terminating PVC would lose that PVC. A pod that delays the start of
 		// Kafka may do so because a user is copying files to its disk, and a restart would interrupt the copy.

@@ -191,17 +191,17 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.decideOptIns(s)
 	skipScaleDownCheck := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
 	in := scaledown.Input{
-		Pods: s.podsForScaleDown(), Observed: observation, VersionCordons: p.versions.supportsCordon(),
-		Skip: skipScaleDownCheck, Memory: evidence.scaleDown, Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
+		Pods: s.podsForScaleDown(), Observed: observation, VersionSupportsCordons: p.versions.supportsCordon(),
+		Skip: skipScaleDownCheck, PreviousEvidence: evidence.scaleDown, Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
 	}
 	p.layout = assignNodes(s, observation.Registration, nil)
-	in.Leaving = p.layout.leavingBrokers()
+	in.RemovalCommitted = p.layout.leavingBrokers()
 	p.Departure = scaledown.FinishRemoval(in)
 	if p.Restored = p.layout.brokersToRestore(p.Departure); len(p.Restored) > 0 {
 		p.layout = assignNodes(s, observation.Registration, p.Restored)
-		in.Leaving = p.layout.leavingBrokers()
+		in.RemovalCommitted = p.layout.leavingBrokers()
 	}
-	in.Removing, in.LosingRole = p.layout.brokersToRemove(s)
+	in.RemovalRequested, in.LosingRole = p.layout.brokersToRemove(s)
 	p.ScaleDown = scaledown.Decide(in)
 	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missingRoles := validate(s, p.kafka)
@@ -213,8 +213,8 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.decideExternalServices(s)
 	desiredBrokers, addedBrokers := p.layout.desiredBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{
-		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: desiredBrokers, Gained: addedBrokers,
-		Observed: observation, NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance, Blocked: p.services.blockedBrokers,
+		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: desiredBrokers, JustAdded: addedBrokers,
+		Observed: observation, NoRebalanceReconciler: opts.NobodyMoves, RetryState: evidence.rebalance, UnableToStart: p.services.blockedBrokers,
 	})
 	p.decideNodes(s)
 	p.postponeCordonsUntilDemoted(s.Kafka, observation, evidence.demotionWaitStart)
@@ -273,7 +273,7 @@ func (p *Plan) decideNodes(s *State) {
 			desired = slices.Sorted(slices.Values(append(slices.Clone(n.Current), n.Added...)))
 		}
 		// Nodes that are to lose the broker role keep it while removals wait.
-		broker := n.broker || n.wasBroker && removalsWait && len(n.UsedToBeBroker) > 0
+		broker := n.broker || n.wasBroker && removalsWait && len(n.LosingBrokerRole) > 0
 		for _, id := range desired {
 			node := nodepool.Node{
 				ID: id, Pool: n.pool.Name, Pod: nodepool.PodName(s.Kafka.Name, n.pool.Name, id), Broker: broker, Controller: n.controller,
@@ -303,7 +303,7 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 		cordoned[id] = true
 	}
 	// The error is ignored here, because the function validate reports an invalid annotation.
-	annotatedIDs, _ := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
+	annotatedIDs, _ := nodepool.ParseBrokerList(kafka.Annotations[apiv1.AnnotationCordon])
 	for _, n := range p.Nodes {
 		if n.Broker && annotatedIDs.Contains(n.ID) {
 			cordoned[n.ID] = true

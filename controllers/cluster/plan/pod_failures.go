@@ -101,7 +101,7 @@ func sandboxWaitReason(pod *corev1.Pod) string {
 	var objects []string
 	for _, v := range pod.Spec.Volumes {
 		switch {
-		case brokerpod.IsOwnVolume(v):
+		case brokerpod.IsConfigOrTLSVolume(v):
 		case v.Secret != nil && !ptr.Deref(v.Secret.Optional, false):
 			objects = append(objects, "Secret "+v.Secret.SecretName)
 		case v.ConfigMap != nil && !ptr.Deref(v.ConfigMap.Optional, false):
@@ -110,7 +110,7 @@ func sandboxWaitReason(pod *corev1.Pod) string {
 	}
 	reason := "it waits for its volumes or its network"
 	if len(objects) > 0 {
-		reason += ", and needs " + words.List(objects, words.Few)
+		reason += ", and needs " + words.List(objects, words.DefaultListLimit)
 	}
 	return reason + ": if it stays so, see its Events"
 }

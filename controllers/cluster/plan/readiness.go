@@ -28,33 +28,33 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 		if slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.DesiredPod != nil }) {
 			message += "; until this is corrected, the pods keep the last accepted configuration, and missing pods are recreated from it"
 		}
-		return conditions.Unready(apiv1.ReasonInvalidResourceException, message), !p.LacksPools
+		return conditions.ReadyFalse(apiv1.ReasonInvalidResourceException, message), !p.LacksPools
 	}
 	if p.NotStarted != nil {
-		return conditions.Unready(ReasonClusterNotStarted, p.NotStarted.Error()), !errors.Is(p.NotStarted, ErrLeftovers)
+		return conditions.ReadyFalse(ReasonClusterNotStarted, p.NotStarted.Error()), !errors.Is(p.NotStarted, ErrLeftovers)
 	}
 	if p.versions.refusal != "" {
-		return conditions.Unready(ReasonUnsupportedVersion, p.versions.refusal), true
+		return conditions.ReadyFalse(ReasonUnsupportedVersion, p.versions.refusal), true
 	}
 	if reconcileErr != nil {
-		return conditions.Unready(ReasonReconciliationFailed, reconcileErr.Error()), true
+		return conditions.ReadyFalse(ReasonReconciliationFailed, reconcileErr.Error()), true
 	}
 	if unready := p.unreadyPods(s, observation.At); len(unready) > 0 {
-		return conditions.Unready(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
+		return conditions.ReadyFalse(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
 	}
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
-		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
+		return conditions.ReadyFalse(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
 	}
 	if len(p.services.withheld) > 0 {
-		return conditions.Unready(reasonServiceWithheld,
+		return conditions.ReadyFalse(reasonServiceWithheld,
 			"clients cannot connect, because Sluice does not create these Services, which might be public by mistake: "+
-				words.List(p.services.withheld, words.Few)+". The warning with the same reason says what to do"), true
+				words.List(p.services.withheld, words.DefaultListLimit)+". The warning with the same reason says what to do"), true
 	}
 	if len(p.addressAndCertificateWaits) > 0 {
-		return conditions.Unready(ReasonAddressPending, words.List(p.addressAndCertificateWaits, words.Few)), p.addressOverdue
+		return conditions.ReadyFalse(ReasonAddressPending, words.List(p.addressAndCertificateWaits, words.DefaultListLimit)), p.addressOverdue
 	}
 	if outstanding := p.describeOutstandingChanges(s, observation); len(outstanding) > 0 {
-		return conditions.Unready(apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; ")), false
+		return conditions.ReadyFalse(apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; ")), false
 	}
 	return Condition(apiv1.ConditionReady, "", ""), false
 }
@@ -102,20 +102,20 @@ func (p *Plan) unreadyPods(s *State, now time.Time) []string {
 func (p *Plan) describeOutstandingChanges(s *State, observation observed.Cluster) []string {
 	var all []string
 	if outdated := p.outdatedPods(s); len(outdated) > 0 {
-		all = append(all, "these pods have yet to be restarted: "+words.List(outdated, words.Few))
+		all = append(all, "these pods have yet to be restarted: "+words.List(outdated, words.DefaultListLimit))
 	}
 	leaving := maps.Clone(s.Pods)
 	for _, n := range p.Nodes {
 		delete(leaving, n.Pod)
 	}
 	if len(leaving) > 0 {
-		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.Few))
+		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.DefaultListLimit))
 	}
 	if pools := p.layout.poolsAwaitingIDs; len(pools) > 0 {
-		all = append(all, "these node pools get new Kafka nodes once a broker reports which node IDs are free: "+words.List(pools, words.Few))
+		all = append(all, "these node pools get new Kafka nodes once a broker reports which node IDs are free: "+words.List(pools, words.DefaultListLimit))
 	}
 	if configs := p.pendingConfigs; len(configs) > 0 {
-		all = append(all, "these options have yet to be changed: "+words.List(configs, words.Few))
+		all = append(all, "these options have yet to be changed: "+words.List(configs, words.DefaultListLimit))
 	}
 	if version := p.versions.metadataVersionToFinalize(observation.Features, assumeAllUpgraded); version != "" {
 		all = append(all, "the metadata version has yet to be raised to "+version)

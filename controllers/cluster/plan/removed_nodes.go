@@ -126,7 +126,7 @@ func (l layout) brokersToRemove(s *State) (removing, losingRole []int32) {
 				removing = append(removing, id)
 			}
 		}
-		losingRole = append(losingRole, n.UsedToBeBroker...)
+		losingRole = append(losingRole, n.LosingBrokerRole...)
 	}
 	slices.Sort(removing)
 	slices.Sort(losingRole)
@@ -203,7 +203,7 @@ func (p *Plan) retainPVCsOfRemovedNodes(s *State) []Change {
 		desired := pvc.DeepCopy()
 		desired.OwnerReferences = nil
 		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationDeleteClaim, "false")
-		if patched, why := brokerpod.ClaimChange(pvc, desired); patched != nil {
+		if patched, why := brokerpod.UpdatedPVC(pvc, desired); patched != nil {
 			changes = append(changes, Change{Verb: Patch, Object: patched, Live: pvc, Reason: fmt.Sprint(why)})
 		}
 	}
@@ -256,7 +256,7 @@ func (p *Plan) finishRemovingLastBrokers(s *State) {
 // removesNodes reports whether any node has to be removed, or to lose its role as a broker.
 func (p *Plan) removesNodes() bool {
 	for _, n := range p.layout.pools {
-		if len(n.Removed)+len(n.UsedToBeBroker) > 0 {
+		if len(n.Removed)+len(n.LosingBrokerRole) > 0 {
 			return true
 		}
 	}
@@ -268,11 +268,11 @@ func (p *Plan) removesNodes() bool {
 func explainBlockedScaleDown(kafka *apiv1.Kafka, scaleDown scaledown.Decision, noRebalancer bool) string {
 	switch {
 	case !autorebalance.Enabled(kafka, apiv1.ModeRemoveBrokers):
-		return scaleDown.Message(scaledown.MovesUser)
+		return scaleDown.Message(scaledown.UserMovesReplicas)
 	case noRebalancer:
-		return scaleDown.Message(scaledown.MovesNobody)
+		return scaleDown.Message(scaledown.NobodyMovesReplicas)
 	}
-	return scaleDown.Message(scaledown.MovesSluice)
+	return scaleDown.Message(scaledown.SluiceMovesReplicas)
 }
 
 // describeLeftoverRemoveNodeIDs returns a warning if the pool's annotation strimzi.io/remove-node-ids lists existing nodes
@@ -293,7 +293,7 @@ func (n poolNodes) describeLeftoverRemoveNodeIDs() string {
 		return ""
 	}
 	return fmt.Sprintf("the annotation %s is still set: the next scale-down removes these nodes first: %s. If it was for an earlier scale-down, remove it: %s",
-		apiv1.AnnotationRemoveNodeIDs, words.List(ids, words.Few),
+		apiv1.AnnotationRemoveNodeIDs, words.List(ids, words.DefaultListLimit),
 		words.Kubectl("annotate", "kafkanodepool", []string{n.pool.Name}, n.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-"))
 }
 

@@ -41,7 +41,7 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 		return
 	}
 	// Each conflict names its template, as in "annotation example.com/scheme in template.perPodService".
-	conflict := fmt.Sprintf("listener %s has another value for the %s", l.Name, words.List(conflicts, words.Few))
+	conflict := fmt.Sprintf("listener %s has another value for the %s", l.Name, words.List(conflicts, words.DefaultListLimit))
 	if !known {
 		// Withhold (do not create) the Services, because the wrong value could make them public.
 		for _, name := range services {
@@ -70,7 +70,7 @@ func (s *State) precedenceOf(l apiv1.KafkaListener, services []string) (_ string
 		return precedenceListener, true
 	}
 	for _, pod := range s.Pods {
-		if brokerpod.HasLabelOf(pod.Labels, l) {
+		if brokerpod.HasLabelForListener(pod.Labels, l) {
 			return precedenceTemplate, false
 		}
 	}
@@ -89,7 +89,7 @@ func (s *State) servicesOf(l apiv1.KafkaListener, names []string) (all []*corev1
 		return all
 	}
 	for _, service := range s.Services {
-		if brokerpod.HasLabelOf(service.Spec.Selector, l) {
+		if brokerpod.HasLabelForListener(service.Spec.Selector, l) {
 			all = append(all, service)
 		}
 	}

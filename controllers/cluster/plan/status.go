@@ -118,7 +118,7 @@ func (p *Plan) Conditions(s *State, observation observed.Cluster, reconcileErr e
 		list = append(list, Condition(apiv1.ConditionWarning, reason, strings.Join(messages, "; ")))
 	}
 	if fault || !conditions.Ready(list) && slices.ContainsFunc(all, needsUserAction) {
-		return conditions.WithFault(list)
+		return conditions.WithNotReadyAndStalled(list)
 	}
 	return list
 }
@@ -173,7 +173,7 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	n := p.layout.pools[slices.IndexFunc(p.layout.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
 	var list []apiv1.Condition
-	if message := p.HeldMessage; message != "" && len(n.Removed)+len(n.UsedToBeBroker) > 0 {
+	if message := p.HeldMessage; message != "" && len(n.Removed)+len(n.LosingBrokerRole) > 0 {
 		list = append(list, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))
 	}
 	if n.refusal != "" {

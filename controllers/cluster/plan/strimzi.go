@@ -58,7 +58,7 @@ const keepStrimziAwayAdvice = "keep Strimzi away from this Kafka, with its STRIM
 // take before Sluice can run a cluster of Strimzi.
 func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
-		"Sluice starts its own when all are gone. Left to do: ", words.Named("pod", s.StrimziPods, words.Few))}
+		"Sluice starts its own when all are gone. Left to do: ", words.NounWithNames("pod", s.StrimziPods, words.DefaultListLimit))}
 	var steps []string
 	if faults, missingRoles := validate(s, s.Kafka); len(faults)+len(missingRoles) > 0 {
 		steps = append(steps, "correct what Sluice cannot run ("+words.CutEnd(strings.Join(slices.Concat(faults, missingRoles), "; "), 300)+")")
@@ -82,7 +82,7 @@ func (p *Plan) Contest(s *State, reconcileErr error) Warning {
 		"Sluice recreates missing pods as they were, and all changes wait. To repair this: %s; then %s",
 		strings.Join(s.PodSets, ", "), keepStrimziAwayAdvice, s.deletePodSetsCommand())
 	if len(s.StrimziPods) > 0 {
-		message += "; this also replaces the pods that Strimzi created, which cannot join the others: " + words.List(s.StrimziPods, words.Few)
+		message += "; this also replaces the pods that Strimzi created, which cannot join the others: " + words.List(s.StrimziPods, words.DefaultListLimit)
 	}
 	if reconcileErr != nil {
 		message += "; " + reconcileErr.Error()
@@ -103,7 +103,7 @@ func (s *State) describeRemainingStrimziPods() string {
 	if len(s.StrimziPods) == 0 {
 		return ""
 	}
-	return "these pods are Strimzi's, and cannot join the other nodes: " + words.List(s.StrimziPods, words.Few) + ". Delete them, and Sluice creates its own"
+	return "these pods are Strimzi's, and cannot join the other nodes: " + words.List(s.StrimziPods, words.DefaultListLimit) + ". Delete them, and Sluice creates its own"
 }
 
 // RemainingEntityOperator returns a warning if Strimzi's entity operator still runs, and "" otherwise.

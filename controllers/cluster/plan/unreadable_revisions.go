@@ -27,7 +27,7 @@ func (s *State) SetRevisions(all []appsv1.ControllerRevision) {
 	for i := range all {
 		r := &all[i]
 		pod := r.Labels[apiv1.LabelPodName]
-		if _, err := brokerpod.ReadAccepted(r); err != nil {
+		if _, err := brokerpod.DecodeControllerRevision(r); err != nil {
 			s.unreadableRevisions[r.Name] = unreadableRevision{pod, err}
 		} else {
 			s.Revisions[pod] = append(s.Revisions[pod], r)
@@ -54,7 +54,7 @@ func (s *State) describeUnreadableRevisions() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return words.Named("ControllerRevision", names, words.Few) + " cannot be read (" + s.unreadableRevisions[names[0]].err.Error() + "), " +
+	return words.NounWithNames("ControllerRevision", names, words.DefaultListLimit) + " cannot be read (" + s.unreadableRevisions[names[0]].err.Error() + "), " +
 		"so a pod that goes missing may not be recreated as it was. Sluice keeps what it cannot read: " +
 		"run the version of Sluice that wrote it, or delete it with kubectl"
 }

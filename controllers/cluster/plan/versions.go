@@ -79,7 +79,7 @@ func (p *Plan) VersionRefusal() string { return p.versions.refusal }
 // metadata version is never lowered.
 func (v *versions) decideMetadata(release configdef.Release, desired, finalized string) {
 	v.metadata = fullMetadataVersion(release, desired)
-	if finalized != "" && configdef.MetadataVersionForm(finalized) && configdef.CompareMetadataVersions(v.metadata, finalized) < 0 {
+	if finalized != "" && configdef.IsWellFormedMetadataVersion(finalized) && configdef.CompareMetadataVersions(v.metadata, finalized) < 0 {
 		if desired != "" {
 			v.notLoweredWarning = fmt.Sprintf("spec.kafka.metadataVersion: the cluster runs at %s, and Kafka's metadata version is not lowered to %s: "+
 				"set it to %s", finalized, v.metadata, finalized)
@@ -110,7 +110,7 @@ const assumeAllUpgraded = true
 // It also returns "" unless allUpgraded is true, because a node with an older Kafka version may not support it.
 func (v versions) metadataVersionToFinalize(features observed.Value[observed.Features], allUpgraded bool) string {
 	f, answered := features.Get()
-	if !answered || !allUpgraded || v.metadata == "" || !configdef.MetadataVersionForm(f.MetadataVersion) {
+	if !answered || !allUpgraded || v.metadata == "" || !configdef.IsWellFormedMetadataVersion(f.MetadataVersion) {
 		return ""
 	}
 	if configdef.CompareMetadataVersions(v.metadata, f.MetadataVersion) <= 0 {

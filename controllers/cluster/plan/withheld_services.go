@@ -56,7 +56,7 @@ func (p *Plan) decideExternalServices(s *State) {
 		brokers[i].IsNew = !s.hasRunAsBroker(brokers[i].Pod)
 	}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		if len(brokers) > 0 && brokerconfig.NeedsExternalAccess(l) {
+		if len(brokers) > 0 && brokerconfig.IsExternalOrCustomized(l) {
 			p.decideListenerServices(s, l, brokers)
 		}
 	}
@@ -87,13 +87,13 @@ func (p *Plan) decideListenerServices(s *State, l apiv1.KafkaListener, brokers [
 }
 
 func (p *Plan) warnAboutUnusedBrokerEntries(l apiv1.KafkaListener, review brokerpod.ListenerReview) {
-	if len(review.Unknown) > 0 {
+	if len(review.UnknownBrokerIDs) > 0 {
 		p.warn(reasonListenerEntryUnused, "listener %s: configuration.brokers lists %s, which no broker has. Correct or remove such entries, unless they are for a scale-up",
-			l.Name, words.Named("ID", review.Unknown, words.Few))
+			l.Name, words.NounWithNames("ID", review.UnknownBrokerIDs, words.DefaultListLimit))
 	}
 	if len(review.Repeated) > 0 {
 		p.warn(reasonListenerEntryUnused, "listener %s: configuration.brokers has several entries for %s, and only the first counts. Merge them",
-			l.Name, words.Brokers(review.Repeated, words.Few))
+			l.Name, words.Brokers(review.Repeated, words.DefaultListLimit))
 	}
 }
 
@@ -109,20 +109,20 @@ func (p *Plan) withholdLoadBalancers(s *State, l apiv1.KafkaListener, brokers []
 	isWithheld := map[int32]bool{}
 	for _, b := range brokers {
 		switch name := brokerpod.BrokerServiceName(s.Kafka.Name, b.Node, l); {
-		case len(review.Missing[b.ID]) == 0:
+		case len(review.MissingAnnotations[b.ID]) == 0:
 		case !b.HasLoadBalancer:
 			isWithheld[b.ID] = true
 			p.services.withhold(name)
-		case b.Leaves:
-			p.services.keptAnnotations[name] = review.Missing[b.ID]
+		case b.IsLeaving:
+			p.services.keptAnnotations[name] = review.MissingAnnotations[b.ID]
 		}
 	}
-	if ids, keys := review.MissingOf(func(id int32) bool { return isWithheld[id] }); len(ids) > 0 {
+	if ids, keys := review.MissingAnnotationsOf(func(id int32) bool { return isWithheld[id] }); len(ids) > 0 {
 		// A broker that is meant to be public needs the annotation too: in its entry in configuration.brokers, with a value such as
 		// "false".
 		p.warn(reasonServiceWithheld, "listener %s: no load balancer is created for %s, because it might be public without the %s that other brokers have. "+
 			`Give each such broker an entry in configuration.brokers with all its annotations. If a broker should differ from the others, set another value there, such as "false"`,
-			l.Name, words.Brokers(ids, words.Few), words.Named("annotation", keys, words.Few))
+			l.Name, words.Brokers(ids, words.DefaultListLimit), words.NounWithNames("annotation", keys, words.DefaultListLimit))
 	}
 }
 

@@ -15,16 +15,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// ReadClosedBrokers reads the Kubernetes objects that show which brokers are "closed", which means that they must not get new
-// replicas. It stores the objects in policy, for moves.Policy.Closed to evaluate. policy.Kafka must already be set.
+// ReadCordonsAndRemovals reads the Kubernetes objects that show which brokers are "closed", which means that they must not get new
+// replicas. It stores the objects in policy, for moves.Policy.BrokersClosedToReplicas to evaluate. policy.Kafka must already be set.
 //
 //   - If Sluice runs the cluster, it reads the "facts" ConfigMap, in which the cluster controller publishes the state of the
 //     brokers.
 //   - Otherwise, it reads the KafkaNodePools, which show the brokers that Strimzi is removing.
 //
 // The reader must bypass the cache, because a replica placed on a broker that was just cordoned would have to move again.
-func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Policy) (err error) {
-	if policy.Owner() != moves.SluiceAlone {
+func ReadCordonsAndRemovals(ctx context.Context, live client.Reader, policy *moves.Policy) (err error) {
+	if policy.RebalanceOwner() != moves.SluiceRunsCluster {
 		policy.Pools, err = NodePools(ctx, live, policy.Kafka)
 		return err
 	}
@@ -32,7 +32,7 @@ func ReadClosedBrokers(ctx context.Context, live client.Reader, policy *moves.Po
 	factsConfigMap := &corev1.ConfigMap{}
 	switch err := live.Get(ctx, key, factsConfigMap); {
 	case err == nil:
-		policy.Facts = factsConfigMap
+		policy.BrokerStateConfigMap = factsConfigMap
 	case client.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("reading ConfigMap %s: %w", key, err)
 	}

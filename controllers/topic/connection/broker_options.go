@@ -95,7 +95,7 @@ func (c *Connection) describeHowToSkipCheck() string {
 // reportConfigWarning records an Event for a new or changed warning. An empty warning means that an earlier problem is over.
 func (c *Connection) reportConfigWarning(ctx context.Context, warning configWarning) {
 	// A warning was reported earlier, and its cause is gone.
-	if warning.reason == "" && c.reportedEvents.Lasts(brokerConfigWarning) {
+	if warning.reason == "" && c.reportedEvents.IsOngoing(brokerConfigWarning) {
 		ctrl.LoggerFrom(ctx).Info("The earlier warning about the brokers' options no longer applies")
 	}
 	if c.reportedEvents.IsNew(brokerConfigWarning, warning.message) {

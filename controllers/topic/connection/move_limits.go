@@ -27,12 +27,12 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 		policy := moves.PolicyOf(&apiv1.Kafka{})
 		err := live.Get(ctx, kafka, policy.Kafka)
 		if err == nil {
-			err = movepolicy.ReadClosedBrokers(ctx, live, &policy)
+			err = movepolicy.ReadCordonsAndRemovals(ctx, live, &policy)
 		}
 		if err != nil {
 			return replicationfactor.Limits{}, fmt.Errorf("reading which brokers of Kafka %s are cordoned or being emptied: %w", kafka, err)
 		}
-		return replicationfactor.LimitsOf(policy)
+		return replicationfactor.ClusterSettingsOf(policy)
 	}
 }
 

@@ -22,15 +22,15 @@ func TestReplicationFactorChangesPutNoReplicasOnCordonedOrDrainingBrokers(t *tes
 		cordon    string
 		published *facts.Cluster
 		absent    bool
-		want      moves.Closed
+		want      moves.ClosedBrokers
 		wantErr   string
 	}{
 		"none of a Kafka that Sluice does not run": {cordon: "1"},
-		"those cordoned by hand": {cordon: "1,4", published: published, want: moves.Closed{
+		"those cordoned by hand": {cordon: "1,4", published: published, want: moves.ClosedBrokers{
 			1: moves.CordonedByAnnotation, 2: moves.Draining, 3: moves.Draining,
 		}},
-		"those that are removed":                         {published: published, want: moves.Closed{2: moves.Draining, 3: moves.Draining}},
-		"both, where removal takes precedence":           {cordon: "2", published: published, want: moves.Closed{2: moves.Draining, 3: moves.Draining}},
+		"those that are removed":                         {published: published, want: moves.ClosedBrokers{2: moves.Draining, 3: moves.Draining}},
+		"both, where removal takes precedence":           {cordon: "2", published: published, want: moves.ClosedBrokers{2: moves.Draining, 3: moves.Draining}},
 		"nothing is known of a missing Kafka":            {absent: true, wantErr: "ns/k"},
 		"nothing is known where the annotation is wrong": {cordon: "many", published: published, wantErr: apiv1.AnnotationCordon},
 		"nothing is known where facts cannot be read":    {published: &facts.Cluster{}, wantErr: "being emptied"},
@@ -76,7 +76,7 @@ func TestABrokerThatStrimziIsRemovingGetsNoReplicas(t *testing.T) {
 		})
 	}
 	limits, err := MoveLimits(e.Client, types.NamespacedName{Namespace: "ns", Name: "k"})(e.ctx)
-	if want := (moves.Closed{3: moves.Draining}); err != nil || !maps.Equal(limits.Cordons, want) {
+	if want := (moves.ClosedBrokers{3: moves.Draining}); err != nil || !maps.Equal(limits.Cordons, want) {
 		t.Errorf("closed brokers %v, want %v; error %v", limits.Cordons, want, err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
-func broker(name string, e brokerconfig.Encryption) *corev1.Pod {
+func broker(name string, e brokerconfig.EncryptionStage) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "ns", Name: name,
 		Labels: map[string]string{apiv1.LabelCluster: "k", apiv1.LabelComponentType: apiv1.ComponentKafka, apiv1.LabelBrokerRole: "true"},
@@ -30,8 +30,8 @@ const (
 func TestOperatorBypassesTheConfiguredListenersOnlyIfItsOwnBrokersUseTLS(t *testing.T) {
 	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
 	noListener := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
-	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.PortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}
-	plain := []*corev1.Pod{broker("k-brokers-0", brokerconfig.TemporaryUsed), broker("k-brokers-1", brokerconfig.TemporaryOpened)}
+	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.UsualPortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}
+	plain := []*corev1.Pod{broker("k-brokers-0", brokerconfig.ConnectsToTemporaryPorts), broker("k-brokers-1", brokerconfig.TemporaryPortsOpen)}
 	for name, test := range map[string]struct {
 		edits   []func(*apiv1.Kafka)
 		brokers []*corev1.Pod

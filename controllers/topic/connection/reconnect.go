@@ -82,7 +82,7 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	}
 	wasConnected, unchanged := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
 	if wasConnected && unchanged && !c.reachesAnotherCluster(ctx) {
-		c.reportedEvents.End(connectionBlocked) // any problem that was reported earlier is over
+		c.reportedEvents.Forget(connectionBlocked) // any problem that was reported earlier is over
 		return nil
 	}
 	id, err := c.connect(ctx, cluster)
@@ -90,7 +90,7 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 		return err
 	}
 	c.connectedWith = cluster
-	c.reportedEvents.End(connectionBlocked)
+	c.reportedEvents.Forget(connectionBlocked)
 	c.Answered(ctx)     // records that Kafka has answered, which ends an outage
 	c.owner.Connected() // notifies the reconcile loop of the new connection
 	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers,

@@ -27,7 +27,7 @@ const minInSyncReplicasConfig = "min.insync.replicas"
 // topicConfigDefs returns Kafka's definitions of the topic configs, by name.
 var topicConfigDefs = sync.OnceValue(func() map[string]configdef.Option {
 	all := map[string]configdef.Option{}
-	for _, name := range configdef.TopicNames() {
+	for _, name := range configdef.TopicConfigNames() {
 		if o, ok := configdef.Topic(KafkaVersion, name); ok {
 			all[name] = o
 		}

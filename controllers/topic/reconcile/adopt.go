@@ -28,7 +28,7 @@ import (
 // sluice.dev/unmanaged-config or sluice.dev/kept-config of the KafkaTopic.
 type adoption struct {
 	// configsToKeep has the names of these configs, and the annotation to add them to.
-	configsToKeep topicplan.Listing
+	configsToKeep topicplan.ConfigsToPreserve
 	// done reports that the topic was adopted in this batch.
 	done bool
 	// annotationRefused is set if admission rejected the annotation that lists these configs.
@@ -51,12 +51,12 @@ func (r *reconciliation) decideManager(w *workItem) {
 	if !w.managesTopic {
 		// What Sluice remembers about earlier config writes may concern another topic of this name. Keep only the writes that
 		// are so recent that Kafka may not show them yet.
-		maps.DeleteFunc(w.recentWrites.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
+		maps.DeleteFunc(w.recentWrites.Writes, func(_ string, write topicplan.Write) bool { return !write.MayBePropagating(r.now) })
 	}
 	// Find the configs to keep when a topic is adopted, and again if the annotation that listed them was removed. The
 	// standalone topic operator (TopicOnly) keeps none on adoption: it resets them, as Strimzi does.
-	if topicplan.LostListing(w.topic) || !w.managesTopic && !r.config.TopicOnly {
-		w.adoption.configsToKeep = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
+	if topicplan.IsConfigAnnotationLost(w.topic) || !w.managesTopic && !r.config.TopicOnly {
+		w.adoption.configsToKeep = w.desired.PreserveExtraConfigs(w.observed, topicplan.AnnotationForPreservedConfigs(w.topic))
 	}
 }
 
@@ -76,7 +76,7 @@ func (w *workItem) alreadyManages(id string) bool {
 		w.fromOtherCluster = false // the resource has returned to the Kafka cluster that its status describes
 	}
 	isManagerInIndex := w.manager.UID != "" && !w.manager.Heir && w.manager.TopicID == id
-	return isManagerInIndex || !w.fromOtherCluster && topicplan.Manages(w.topic, id)
+	return isManagerInIndex || !w.fromOtherCluster && topicplan.StatusSaysManages(w.topic, id)
 }
 
 // isAboutToAdopt reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
@@ -196,7 +196,7 @@ func (w *workItem) handleRefusedAdoptionAnnotation(err error) bool {
 	w.adoption.annotationRefused = true
 	w.faults.config = append(w.faults.config, topicplan.Problem{Reason: apiv1.ReasonInvalidConfig, Message: fmt.Sprintf(
 		"spec.config: the topic exists with configs that are missing here (%s). Add them, because admission refuses to leave them unmanaged. %s",
-		words.List(values, words.Few), strings.ReplaceAll(refusal.Error(), "\n* ", " "))})
+		words.List(values, words.DefaultListLimit), strings.ReplaceAll(refusal.Error(), "\n* ", " "))})
 	return true
 }
 
@@ -237,7 +237,7 @@ func (r *reconciliation) writeAdoptionStatuses(ctx context.Context) {
 // reportRecreated records an Event that the topic was recreated. It avoids repeating the Event for a resource that cannot adopt
 // the new topic, and whose status therefore keeps the old topic ID.
 func (r *reconciliation) reportRecreated(ctx context.Context, w *workItem) {
-	if w.recreatedWarning == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreatedWarning) {
+	if w.recreatedWarning == nil || !w.plan.Create && topicplan.HasWarning(w.topic, *w.recreatedWarning) {
 		return
 	}
 	r.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
@@ -250,7 +250,7 @@ func (r *reconciliation) reportRecreated(ctx context.Context, w *workItem) {
 func (r *reconciliation) recordManagers(context.Context) {
 	for _, w := range r.items {
 		switch {
-		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
+		case w.adoption.done && !topicplan.StatusSaysManages(w.topic, w.observed.ID):
 			// The adoption is incomplete until the status names the topic. If the manager were recorded now, deleting the
 			// resource would delete the topic.
 		case w.managesTopic:

@@ -63,7 +63,7 @@ func BenchmarkResync(b *testing.B) {
 	keys := e.index.KeysByUrgency()
 	b.ReportAllocs()
 	for b.Loop() {
-		e.queue.Add(batch.Resync, keys...)
+		e.queue.Add(batch.PriorityResync, keys...)
 		next, err := e.queue.Next(e.ctx, batch.Window{MaxSize: n})
 		if err != nil {
 			b.Fatal(err)

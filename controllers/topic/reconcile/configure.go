@@ -52,7 +52,7 @@ func (r *reconciliation) nextWrite(ctx context.Context, w *workItem, a *topicpla
 	for a.Next() != nil {
 		write, heldBack := r.checkWriteForRecordLoss(ctx, w, a.Next())
 		r.reportHeldBack(w, apiv1.ReasonConfigHeldBack, heldBack)
-		if a.Narrow(write.ops); len(write.ops) > 0 {
+		if a.ReduceNextTo(write.ops); len(write.ops) > 0 {
 			return write, true
 		}
 	}
@@ -74,18 +74,18 @@ func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *workItem, a 
 	case err == nil:
 		r.log(ctx, w, "Changed options", "options", ops)
 		for _, op := range ops {
-			w.recentWrites.Wrote(op, r.config.Clock.Now())
+			w.recentWrites.RecordAcceptedOp(op, r.config.Clock.Now())
 		}
 		r.saveRecentWrites(w)
 		// Kafka may store other values than it was sent, so describe the topic again soon.
-		w.requeue.delay = topicplan.SettleTime
+		w.requeue.delay = topicplan.VerifyWriteDelay
 		a.Accepted()
 	case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 		w.retryLaterButStayInBatch(err)
 		return false
 	case !unauthorized && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
 		// The changes are sent again in smaller requests.
-	case !unauthorized && a.Tolerate(&w.recentWrites, r.config.Clock.Now()):
+	case !unauthorized && a.DropIfOptional(&w.recentWrites, r.config.Clock.Now()):
 		// The topic can be ready without these changes, so the refusal is only a warning.
 		r.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
 	default:
@@ -125,10 +125,10 @@ func (r *reconciliation) setInheritedConfigsExplicitly(ctx context.Context) {
 	var writes []checkedWrite
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
 		// The resource must manage the topic, and its status must already say so. The status lags behind if its write has failed.
-		if !w.managesTopic || !topicplan.Manages(w.topic, w.observed.ID) {
+		if !w.managesTopic || !topicplan.StatusSaysManages(w.topic, w.observed.ID) {
 			continue
 		}
-		for _, op := range w.plan.Defaults {
+		for _, op := range w.plan.ExplicitDefaultOps {
 			if !r.recentWrites.mayPinDefault(op.Name, r.now) {
 				continue
 			}
@@ -158,8 +158,8 @@ func (r *reconciliation) setInheritedConfigsExplicitly(ctx context.Context) {
 			r.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
 		}
 		// The result needs no later check, because the effective value stays the same.
-		w.recentWrites.Record(op.Name, topicplan.Write{
-			Value: op.Value, At: r.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
+		w.recentWrites.SetLastWrite(op.Name, topicplan.Write{
+			Value: op.Value, At: r.now, Refused: err != nil, ResultKnown: true, ValueAfterWrite: w.observed.Options[op.Name].Value,
 		})
 		r.saveRecentWrites(w)
 	}

@@ -146,11 +146,11 @@ func TestStatusHasNoWarningWhenAConfigPropagatesSlowly(t *testing.T) {
 	e.WantReady("orders")
 	e.TakeWrites()
 	for range 9 {
-		e.clock.Step(topicplan.BeliefTime / 10)
+		e.clock.Step(topicplan.MaxPropagationDelay / 10)
 		e.turn()
 	}
 	delete(e.kafka.ShownConfigs, "orders")
-	e.clock.Step(topicplan.BeliefTime)
+	e.clock.Step(topicplan.MaxPropagationDelay)
 	if e.turn() == 0 {
 		t.Error("the write was not checked")
 	}

@@ -51,14 +51,14 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *workItem, create
 		const justCreated = true
 		w.detectRecreatedTopic(justCreated)
 		// The Kafka service may have added configs that the resource did not ask for. They are left unchanged.
-		w.adoption.configsToKeep = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
+		w.adoption.configsToKeep = w.desired.PreserveExtraConfigs(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
 		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		r.saveRecentWrites(w)
 	case errors.Is(err, kafka.ErrTopicExists):
 		// Another client created the topic first, or an earlier response was lost, so describe the topic again. With ZooKeeper,
 		// the topic may also be awaiting deletion, which only the error message reveals.
-		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
+		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), AlreadyExistsError: err.Error()}
 		r.saveRecentWrites(w)
 		w.finish("the topic already exists")
 		w.requeue.withoutOwnBackoff = true

@@ -123,7 +123,7 @@ func (r *reconciliation) handleDeletion(ctx context.Context, w *workItem, err er
 		if w.resourceGone {
 			logNotDeleted(ctx, w.topic, err.Error())
 		}
-		w.retryAwaitingKafka(err.Error(), kafka.Wait(err))
+		w.retryAwaitingKafka(err.Error(), kafka.RetryDelay(err))
 	default:
 		r.reportRefusedDeletion(ctx, w, err)
 	}

@@ -257,7 +257,7 @@ func TestDeletingAKafkaTopicWhileItIsBeingReconciledStillDeletesItsTopic(t *test
 	e.turn()
 	e.config.UseFinalizers = false
 	e.Create(aTopic("orders"))
-	e.queue.Add(batch.Change, key{Namespace: "ns", Name: "marked"})
+	e.queue.Add(batch.PriorityChange, key{Namespace: "ns", Name: "marked"})
 	e.AfterWrite = func(string) { e.AfterWrite = nil; e.Delete("orders") }
 	e.turn()
 	e.clock.Step(time.Minute)

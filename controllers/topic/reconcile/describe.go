@@ -53,7 +53,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 // configs in the resources' specs, min.insync.replicas, and the configs that decide which records Kafka deletes.
 func configsToDescribe(items []*workItem) []string {
 	configNames := map[string]struct{}{topicplan.MinInSync: {}}
-	for _, name := range loss.Configs {
+	for _, name := range loss.CleanupConfigNames {
 		configNames[name] = struct{}{}
 	}
 	for _, w := range items {
@@ -76,7 +76,7 @@ func (w *workItem) storeDescription(d kafka.TopicDescription) bool {
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.described = true
 	case kafka.IsRetriable(d.Err):
-		w.retryAwaitingKafka(d.Err.Error(), kafka.Wait(d.Err))
+		w.retryAwaitingKafka(d.Err.Error(), kafka.RetryDelay(d.Err))
 	default:
 		w.faults.topic = kafkaProblem(d.Err)
 	}
@@ -92,7 +92,7 @@ func (w *workItem) storeConfig(c kafka.TopicConfig) {
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
 		w.retryAwaitingKafka("the topic exists, but the broker that was asked for its options does not know the topic yet", 0)
 	case kafka.IsRetriable(c.Err):
-		w.retryAwaitingKafka(c.Err.Error(), kafka.Wait(c.Err))
+		w.retryAwaitingKafka(c.Err.Error(), kafka.RetryDelay(c.Err))
 	default:
 		// The configs cannot be read. Report that, and plan no config changes. Partitions can still be added.
 		w.faults.config = append(w.faults.config, *kafkaProblem(c.Err))

@@ -209,7 +209,7 @@ func (e *env) dieTurning() {
 func (e *env) settle() {
 	e.T.Helper()
 	e.turn()
-	e.clock.Step(topicplan.SettleTime)
+	e.clock.Step(topicplan.VerifyWriteDelay)
 	e.turn()
 }
 
@@ -221,7 +221,7 @@ func (e *env) elapse(d time.Duration) {
 		e.turn()
 		e.clock.Step(step)
 		if gone%e.config.ResyncInterval == 0 {
-			e.queue.Add(batch.Resync, e.index.Keys()...)
+			e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 		}
 	}
 	e.turn()
@@ -247,7 +247,7 @@ func (e *env) settleDeletion() {
 func (e *env) resync() []string {
 	e.T.Helper()
 	e.kafka.Reset()
-	e.queue.Add(batch.Resync, e.index.Keys()...)
+	e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 	e.turn()
 	return e.kafka.Calls()
 }

@@ -78,10 +78,10 @@ func (r *reconciliation) handOverTopicsToSuccessors(ctx context.Context) {
 	var needFinalizer []*workItem
 	successorOf := map[*workItem]*workItem{}
 	for _, w := range r.items {
-		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch || w.decision.KeptFor == (key{}) {
+		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch || w.decision.Successor == (key{}) {
 			continue
 		}
-		t, known := r.index.Get(w.decision.KeptFor)
+		t, known := r.index.Get(w.decision.Successor)
 		if !known {
 			w.retry("the resource that claims its topic was deleted", 0)
 			continue

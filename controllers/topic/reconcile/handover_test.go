@@ -209,7 +209,7 @@ func TestResourceDeletedAfterARefusedRenameDeletesOnlyItsOriginalTopic(t *testin
 				e.Change("orders", topicName("payments"))
 				e.Delete("orders")
 			}
-			e.queue.Add(batch.Resync, e.index.Keys()...)
+			e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 			e.settleDeletion()
 			topics := e.kafka.Topics()
 			if _, there := topics["orders"]; there || e.Exists("orders") {
@@ -237,7 +237,7 @@ func TestDeletingAKafkaTopicAfterRemovingItsClusterLabelKeepsTheTopic(t *testing
 				}
 				if inFlight {
 					e.kafka.BeforeCall = relabel
-					e.queue.Add(batch.Resync, e.index.Keys()...)
+					e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 				} else {
 					relabel("", nil)
 				}

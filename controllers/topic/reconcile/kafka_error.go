@@ -20,18 +20,18 @@ import (
 func (r *reconciliation) reportLastingErrors(context.Context) {
 	for _, w := range r.items {
 		// queue.Failing returns how long the resource has been failing.
-		if !w.requeue.awaitsKafka || w.resourceGone || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.topicDiffersFromSpec() ||
+		if !w.requeue.awaitsKafka || w.resourceGone || len(w.problems()) > 0 || topicplan.ReadyAtCurrentGeneration(w.topic) && !w.topicDiffersFromSpec() ||
 			r.queue.Failing(w.key()) < r.config.UnreachableAfter {
 			continue
 		}
-		input := topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}
-		if w.described && w.plan.Stale == "" {
+		input := topicplan.StatusInput{PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}
+		if w.described && w.plan.StaleReason == "" {
 			input = r.statusInput(w)
 		}
 		// Waiting marks the problem as one that may end by itself. WaitingStatus does that too, but would drop the warnings and
 		// what this batch has observed.
 		input.Waiting = true
-		s := topicplan.ReadyStatus(w.topic, input, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
+		s := topicplan.ReconciledStatus(w.topic, input, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 			"the Kafka cluster %s has not completed a request to read, change or delete this topic for more than %s, "+
 				"and Sluice tries again until it does: %s",
 			r.cluster.ID(), r.config.UnreachableAfter, w.requeue.reason)}}, w.plan.Warnings, r.now)
@@ -42,7 +42,7 @@ func (r *reconciliation) reportLastingErrors(context.Context) {
 // topicDiffersFromSpec reports whether Kafka has shown that the topic is not as desired.
 func (w *workItem) topicDiffersFromSpec() bool {
 	return w.described && (w.observed == nil || !w.managesTopic || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
-		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
+		topicplan.MustListReassignments(w.desired, w.observed, nil, false))
 }
 
 // MarkUnready is called during a long outage of a Kafka cluster. It sets Ready=False with the given message on the resources
@@ -50,7 +50,7 @@ func (w *workItem) topicDiffersFromSpec() bool {
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heartbeat *batch.Heartbeat, message string) {
 	state := r.newReconciliation(slices.Values(r.index.All()), cluster, heartbeat)
 	for _, w := range state.items {
-		if state.needsKafka(w) && !topicplan.ReadyNow(w.topic) {
+		if state.needsKafka(w) && !topicplan.ReadyAtCurrentGeneration(w.topic) {
 			s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: message}, state.now)
 			w.setStatus(s)
 		}

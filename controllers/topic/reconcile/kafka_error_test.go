@@ -102,7 +102,7 @@ func TestTopicCreationThatStaysThrottledForMinutesIsReportedInTheStatus(t *testi
 	e.kafka.TopicErrs[fake.CreateTopics+" busy"] = fake.Throttled(time.Second)
 	e.kafka.TopicErrs[fake.DescribeTopics+" old"] = fake.ErrTimedOut
 	e.Create(aTopic("busy"))
-	e.queue.Add(batch.Resync, key{Namespace: "ns", Name: "old"})
+	e.queue.Add(batch.PriorityResync, key{Namespace: "ns", Name: "old"})
 	for range 50 {
 		e.turn()
 		e.clock.Step(5 * time.Second)
@@ -215,7 +215,7 @@ func TestRefusedPartitionIncreaseAndRefusedConfigAreBothReportedWithoutStatusChu
 	refused := map[string]error{fake.CreatePartitions + " orders": fake.ErrInvalidPartitions, fake.AlterConfigs + " orders": fake.ErrInvalidConfig}
 	for resync := range 3 {
 		maps.Copy(e.kafka.TopicErrs, refused)
-		e.queue.Add(batch.Resync, e.index.Keys()...)
+		e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 		e.turn()
 		e.clock.Step(time.Minute) // for the judgement
 		e.turn()

@@ -73,7 +73,7 @@ func (r *reconciliation) needsRecordCheck(ctx context.Context, w *workItem, d ka
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.canRemoveFinalizer = true // the topic was never created
 	case kafka.IsRetriable(d.Err):
-		w.retryAwaitingKafka(d.Err.Error(), kafka.Wait(d.Err))
+		w.retryAwaitingKafka(d.Err.Error(), kafka.RetryDelay(d.Err))
 	case d.Err != nil:
 		r.keepTopicOfUncertainOwnership(ctx, w, d.Err.Error())
 	case d.ID == "" && w.topic.Status.TopicName != "":
@@ -94,7 +94,7 @@ func (r *reconciliation) keepIfTopicHadRecords(ctx context.Context, w *workItem,
 		r.keepTopicOfUncertainOwnership(ctx, w, "the topic has records, or had some")
 	case known: // the topic never had records, so it is deleted
 	case kafka.IsRetriable(answer.Err()):
-		w.retryAwaitingKafka(answer.Err().Error(), kafka.Wait(answer.Err()))
+		w.retryAwaitingKafka(answer.Err().Error(), kafka.RetryDelay(answer.Err()))
 	default:
 		r.keepTopicOfUncertainOwnership(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", answer.Err()))
 	}
@@ -111,7 +111,7 @@ func (r *reconciliation) keepTopicOfUncertainOwnership(ctx context.Context, w *w
 // because it is protected or internal to Kafka, an Event says so, because the user may expect it to be deleted.
 func (r *reconciliation) releaseWithoutDeleting(ctx context.Context, w *workItem) {
 	w.canRemoveFinalizer = true
-	if !w.decision.Keeps {
+	if !w.decision.ReportTopicKept {
 		return
 	}
 	r.log(ctx, w, "Keeping the topic of a deleted resource", "reason", w.decision.Reason)

@@ -425,7 +425,7 @@ func TestStatusWarnsForSevenDaysWhenAMissingTopicIsRecreated(t *testing.T) {
 			e.kafka.RemoveTopic("orders")
 			e.clock.Step(time.Hour)
 			meanwhile(e)
-			e.queue.Add(batch.Resync, e.index.Keys()...)
+			e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 			e.turn()
 			if e.FailWrite != nil {
 				e.FailWrite = nil

@@ -50,7 +50,7 @@ func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
 	for _, w := range items {
 		// A finalizer that Sluice did not add stays. Strimzi's topic operator uses the same finalizer name, and may still be
 		// running.
-		if w.resourceGone || topicplan.OwnsFinalizer(w.topic) {
+		if w.resourceGone || topicplan.FinalizerAddedBySluice(w.topic) {
 			w.canRemoveFinalizer, w.orphanCause = true, orphanCause{metrics.OrphanKafkaGone, goneMessage}
 		}
 	}

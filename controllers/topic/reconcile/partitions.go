@@ -47,7 +47,7 @@ func (r *reconciliation) requestPartitions(ctx context.Context, items []*workIte
 			// Kafka also returns this error if the topic already has the requested partitions, which happens if it was
 			// described by a broker that lags behind. The error is therefore only remembered here. It is reported if the next
 			// description still shows the same partition count.
-			w.recentWrites.GrowthRefused, w.recentWrites.GrowthError = w.observed.Partitions, err.Error()
+			w.recentWrites.PartitionCountAtRefusal, w.recentWrites.AddPartitionsError = w.observed.Partitions, err.Error()
 			r.saveRecentWrites(w)
 			w.retryLaterButStayInBatch(err)
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.isFactorRefusalTemporary(ctx, w, err):
@@ -62,5 +62,5 @@ func (r *reconciliation) requestPartitions(ctx context.Context, items []*workIte
 // hasUnconfirmedPartitionRefusal reports whether Kafka refused new partitions in this batch, and it is not known yet whether
 // the refusal is real or was caused by an outdated description.
 func (w *workItem) hasUnconfirmedPartitionRefusal() bool {
-	return w.plan.GrowTo > 0 && w.recentWrites.GrowthError != ""
+	return w.plan.GrowTo > 0 && w.recentWrites.AddPartitionsError != ""
 }

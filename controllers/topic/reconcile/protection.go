@@ -45,11 +45,11 @@ type checkedWrite struct {
 func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workItem,
 	ops []topicplan.ConfigOp) (write checkedWrite, heldBack []loss.Change) {
 	write = checkedWrite{item: w, ops: ops}
-	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.Configs, op.Name) })
+	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.CleanupConfigNames, op.Name) })
 	if len(ops) == 0 {
 		return write, nil
 	}
-	currentValues, defaults := w.cleanupConfigs(), effective.Brokers{effective.UnknownDefaults}
+	currentValues, defaults := w.cleanupConfigs(), effective.DefaultsByBrokerGroup{effective.DefaultWithoutBrokerConfigs}
 	// The brokers' defaults have to be read in two cases. If a config is removed, the topic's description does not show the
 	// default that will replace it. If a protected topic inherits a config, the description shows only the default of the
 	// broker that answered, and other brokers may differ.
@@ -59,7 +59,7 @@ func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workIte
 		defaults = r.brokerDefaults(ctx)
 	}
 	if w.protectedBy == nil {
-		write.losses = loss.OfWrite(w.name, currentValues, ops, defaults)
+		write.losses = loss.ChangesCausedBy(w.name, currentValues, ops, defaults)
 	} else {
 		write.ops, heldBack = loss.HoldBack(w.name, currentValues, write.ops, defaults)
 	}
@@ -69,8 +69,8 @@ func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workIte
 // cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the changes
 // that this batch has already made. Own marks a value that is set on the topic instead of being inherited.
 func (w *workItem) cleanupConfigs() observed.TopicConfigs {
-	configs := make(observed.TopicConfigs, len(loss.Configs))
-	for _, name := range loss.Configs {
+	configs := make(observed.TopicConfigs, len(loss.CleanupConfigNames))
+	for _, name := range loss.CleanupConfigNames {
 		if e, shown := w.configEntries[name]; shown && !e.Sensitive {
 			configs[name] = observed.TopicConfig{Value: e.Value, Own: e.Dynamic}
 		}
@@ -85,13 +85,13 @@ func (w *workItem) cleanupConfigs() observed.TopicConfigs {
 
 // brokerDefaults returns the config values that topics inherit from the brokers. It reads them at most once per batch. A
 // default that the brokers do not show stays unknown.
-func (r *reconciliation) brokerDefaults(ctx context.Context) effective.Brokers {
+func (r *reconciliation) brokerDefaults(ctx context.Context) effective.DefaultsByBrokerGroup {
 	if r.inheritedDefaults != nil {
 		return r.inheritedDefaults
 	}
-	r.inheritedDefaults = effective.Brokers{effective.UnknownDefaults}
+	r.inheritedDefaults = effective.DefaultsByBrokerGroup{effective.DefaultWithoutBrokerConfigs}
 	if reader, ok := r.kafka.(loss.DefaultsReader); ok {
-		r.inheritedDefaults, r.defaultsErr = loss.ReadDefaults(ctx, reader, effective.UnknownDefaults)
+		r.inheritedDefaults, r.defaultsErr = loss.ReadDefaults(ctx, reader, effective.DefaultWithoutBrokerConfigs)
 		r.heartbeat.Beat()
 	}
 	return r.inheritedDefaults

@@ -47,15 +47,15 @@ func (r *recentWrites) load(name string, t *apiv1.KafkaTopic, now time.Time) top
 	entry.Writes = maps.Clone(entry.Writes)
 	// A replication factor change that Sluice has started is remembered only until the status has its session ID, which
 	// identifies the change.
-	if entry.Begun != nil && entry.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
-		entry.Begun = nil
+	if entry.StartedReplicasChange != nil && entry.StartedReplicasChange.SessionID == topicplan.ReplicasChangeSessionID(t.Status.ReplicasChange) {
+		entry.StartedReplicasChange = nil
 	}
 	resourceChanged := entry.uid != t.UID || entry.generation != t.Generation
 	if resourceChanged {
-		entry.GrowthRefused, entry.GrowthError = 0, "" // forget that Kafka refused to add partitions
+		entry.PartitionCountAtRefusal, entry.AddPartitionsError = 0, "" // forget that Kafka refused to add partitions
 	}
 	maps.DeleteFunc(entry.Writes, func(_ string, w topicplan.Write) bool {
-		return resourceChanged && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
+		return resourceChanged && !w.MayBePropagating(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
 	})
 	return entry.RecentWrites
 }
@@ -71,12 +71,12 @@ func (r *recentWrites) store(name string, t *apiv1.KafkaTopic, writes topicplan.
 	r.byName[name] = recentWritesEntry{RecentWrites: writes, uid: t.UID, generation: t.Generation}
 }
 
-// removeExpired removes expired entries. It scans at most once per topicplan.BeliefTime, which is how long a write is normally
+// removeExpired removes expired entries. It scans at most once per topicplan.MaxPropagationDelay, which is how long a write is normally
 // remembered, so that the cost of a batch does not grow with the total number of topics.
 func (r *recentWrites) removeExpired(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now.Sub(r.lastCleanup) < topicplan.BeliefTime {
+	if now.Sub(r.lastCleanup) < topicplan.MaxPropagationDelay {
 		return
 	}
 	r.lastCleanup = now

@@ -193,11 +193,11 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 			continue
 		case topicplan.Reconcile:
 			var problems []topicplan.Problem
-			if w.desired, problems = topicplan.DesiredIn(w.buffers.desiredConfigs, w.topic, r.alterableConfigs()); len(problems) == 0 {
+			if w.desired, problems = topicplan.DesiredReusingMap(w.buffers.desiredConfigs, w.topic, r.alterableConfigs()); len(problems) == 0 {
 				continue
 			}
 			w.failed = true
-			s = topicplan.ReadyStatus(w.topic, topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}, problems, w.desired.Warnings, r.now)
+			s = topicplan.ReconciledStatus(w.topic, topicplan.StatusInput{PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}, problems, w.desired.Warnings, r.now)
 		}
 		w.setStatus(s)
 		w.finish(w.decision.Reason)
@@ -211,17 +211,17 @@ func (r *reconciliation) planChanges(ctx context.Context) {
 			continue
 		}
 		w.plan = topicplan.Decide(w.desired, w.observed, w.recentWrites, r.now)
-		if w.plan.Stale != "" {
-			ctrl.LoggerFrom(ctx).V(1).Info("Describing a topic again later", "kafkaTopic", w.key(), "reason", w.plan.Stale)
-			w.retryAwaitingKafka(w.plan.Stale, 0)
+		if w.plan.StaleReason != "" {
+			ctrl.LoggerFrom(ctx).V(1).Info("Describing a topic again later", "kafkaTopic", w.key(), "reason", w.plan.StaleReason)
+			w.retryAwaitingKafka(w.plan.StaleReason, 0)
 			continue
 		}
-		w.recentWrites.Writes = w.plan.Writes
+		w.recentWrites.Writes = w.plan.EarlierWrites
 		if w.protectedBy != nil && r.cluster.Kafka != nil {
 			// The topic is protected (sluice.dev/deletion-policy: protect). Once it is ready, admission assumes that the
 			// retention configs in its spec are set on the topic itself, and lets a user lower the cluster's defaults. So the
 			// topic must not become ready while it only inherits these values.
-			w.plan.RequireDefaults(loss.Configs)
+			w.plan.RequireSetOnTopic(loss.CleanupConfigNames)
 		}
 		r.decideReplicas(ctx, w)
 	}

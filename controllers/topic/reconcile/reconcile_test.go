@@ -231,7 +231,7 @@ func TestResyncOfTenThousandUnchangedTopicsMakesFewCallsAndNoWrites(t *testing.T
 		e.observe(kt)
 	}
 	e.unwatched = true
-	e.queue.Add(batch.Resync, e.index.Keys()...)
+	e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 	e.turn()
 	if calls, writes := e.kafka.Calls(), e.TakeWrites(); len(calls) > 21 || len(writes) > 0 {
 		t.Errorf("%d Admin calls and %d writes, want 21 calls at most and no write", len(calls), len(writes))

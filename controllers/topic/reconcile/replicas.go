@@ -31,7 +31,7 @@ func (r *reconciliation) pollReplicas(ctx context.Context) {
 	}
 	items, sessions := []*workItem(nil), map[string]string{}
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
-		if session := topicplan.Session(w.recentWrites.Change(w.topic)); session != "" {
+		if session := topicplan.ReplicasChangeSessionID(w.recentWrites.CurrentReplicasChange(w.topic)); session != "" {
 			items, sessions[w.name] = append(items, w), session
 		}
 	}
@@ -65,7 +65,7 @@ func describeEngineError(err error) string {
 func (r *reconciliation) listReassignments(ctx context.Context) {
 	var items []*workItem
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
-		if w.described && topicplan.AsksForReassignments(w.desired, w.observed, w.recentWrites.Change(w.topic), r.engine != nil) {
+		if w.described && topicplan.MustListReassignments(w.desired, w.observed, w.recentWrites.CurrentReplicasChange(w.topic), r.engine != nil) {
 			items = append(items, w)
 		}
 	}
@@ -81,7 +81,7 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 	for _, w := range items {
 		switch {
 		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // a Kafka without this API has no reassignments
-			w.observed.MovingKnown, w.observed.Moving = true, targetReplicaCounts(reassignments[w.name])
+			w.observed.ReassignmentsKnown, w.observed.TargetReplicaCounts = true, targetReplicaCounts(reassignments[w.name])
 		case kafka.IsRetriable(err):
 			w.retryLaterButStayInBatch(err)
 		default:
@@ -107,18 +107,18 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
 		w.replicasPlan = topicplan.ReplicasPlan{} // the topic will be created with the desired replication factor
 		return
 	}
-	currentChange := w.recentWrites.Change(w.topic)
+	currentChange := w.recentWrites.CurrentReplicasChange(w.topic)
 	if currentChange != nil && !w.managesTopic {
 		// The change was for another topic of this name.
 		if r.engine != nil {
 			r.engine.Withdraw(w.name)
 		}
-		currentChange, w.recentWrites.Begun = nil, nil
+		currentChange, w.recentWrites.StartedReplicasChange = nil, nil
 	}
 	w.replicasPlan = topicplan.DecideReplicas(topicplan.ReplicasInput{
 		Current: currentChange, Desired: w.desired.Replicas, Observed: w.observed,
 		// cluster.NoEngine is the message that tells the user why the cluster has no engine.
-		Engine: r.engine != nil, NoEngine: r.cluster.NoEngine,
+		HasEngine: r.engine != nil, NoEngineMessage: r.cluster.NoEngine,
 		Progress: w.progress, Fault: w.progressError,
 	})
 	if r.engine != nil && currentChange != nil && currentChange.TargetReplicas != int64(w.desired.Replicas) {
@@ -127,7 +127,7 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
 	if currentChange != nil && w.replicasPlan.Next == nil {
 		r.log(ctx, w, "Finished changing the replication factor",
 			"reason", w.replicasPlan.Reason, "targetReplicas", currentChange.TargetReplicas)
-		w.recentWrites.Begun = nil
+		w.recentWrites.StartedReplicasChange = nil
 	}
 }
 
@@ -153,7 +153,7 @@ func (r *reconciliation) changeReplicas(ctx context.Context) {
 		case err != nil:
 			started.Err = fmt.Errorf("asking for the replication factor %d: %w", w.desired.Replicas, err)
 		case !answered || started.Err == nil && started.Session == "":
-			started.Err = fmt.Errorf("asking for the replication factor %d: %w", w.desired.Replicas, kafka.ErrNotAnswered)
+			started.Err = fmt.Errorf("asking for the replication factor %d: %w", w.desired.Replicas, kafka.ErrUnusableResponse)
 		}
 		if started.Err != nil {
 			w.replicasPlan = w.replicasPlan.NotStarted(describeEngineError(started.Err))
@@ -162,7 +162,7 @@ func (r *reconciliation) changeReplicas(ctx context.Context) {
 		r.log(ctx, w, "Changing the replication factor",
 			"reason", w.replicasPlan.Reason, "to", w.desired.Replicas, "session", started.Session)
 		w.replicasPlan = w.replicasPlan.Started(started.Session, started.Message)
-		w.recentWrites.Begun, w.recentWrites.BegunAt = w.replicasPlan.Next, r.config.Clock.Now()
+		w.recentWrites.StartedReplicasChange, w.recentWrites.ReplicasChangeStartedAt = w.replicasPlan.Next, r.config.Clock.Now()
 		r.saveRecentWrites(w)
 	}
 }

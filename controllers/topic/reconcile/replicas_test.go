@@ -142,7 +142,7 @@ func TestReplicationFactorChangesOfABatchAreStartedAndPolledTogether(t *testing.
 	e.wantChange("a", session(1, ""))
 	e.wantChange("b", &apiv1.ReplicasChange{TargetReplicas: 3, State: "pending", Message: "there are only two brokers"})
 	e.WantReady("a", "c")
-	if !topicplan.Warned(e.Get("a"), topicplan.Problem{Reason: apiv1.ReasonReplicasChanging, Message: "spec.replicas: the change to 3 is not complete. See status.replicasChange for its progress"}) {
+	if !topicplan.HasWarning(e.Get("a"), topicplan.Problem{Reason: apiv1.ReasonReplicasChanging, Message: "spec.replicas: the change to 3 is not complete. See status.replicasChange for its progress"}) {
 		t.Errorf("conditions: %+v, want a warning of the change", e.Get("a").Status.Conditions)
 	}
 	if message := e.WantReason("b", apiv1.ReasonKafkaError); !strings.Contains(message, "only two brokers") {

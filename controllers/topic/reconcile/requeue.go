@@ -25,13 +25,13 @@ func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 	case !isNewVersion:
 		return
 	case update.Old == nil && initial && !index.Urgent(t):
-		r.queue.Add(batch.Resync, client.ObjectKeyFromObject(t))
+		r.queue.Add(batch.PriorityResync, client.ObjectKeyFromObject(t))
 	case update.Old == nil || update.WasReleasing || needsReconcile(update.Old, t):
 		// The resource is new, has changed, or has returned to this Kafka cluster before Release was completed (WasReleasing).
-		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
+		r.queue.Add(batch.PriorityChange, client.ObjectKeyFromObject(t))
 	}
 	// Rivals are the other resources that name the same topic and are affected by this update.
-	r.queue.Add(batch.Change, update.Rivals...)
+	r.queue.Add(batch.PriorityChange, update.Rivals...)
 }
 
 // Release handles a resource that no longer belongs to this Kafka cluster. It queues the resource, so that a batch removes
@@ -39,14 +39,14 @@ func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 func (r *Reconciler) Release(t *apiv1.KafkaTopic) {
 	const hasLeftCluster = true
 	if update, isNewVersion := r.index.Put(t, hasLeftCluster); isNewVersion {
-		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
-		r.queue.Add(batch.Change, update.Rivals...)
+		r.queue.Add(batch.PriorityChange, client.ObjectKeyFromObject(t))
+		r.queue.Add(batch.PriorityChange, update.Rivals...)
 	}
 }
 
 // Forget drops a resource from the index, and queues the other resources that name the same topic. The topic is not changed.
 func (r *Reconciler) Forget(k types.NamespacedName) {
-	r.queue.Add(batch.Change, r.index.Remove(k)...)
+	r.queue.Add(batch.PriorityChange, r.index.Remove(k)...)
 }
 
 // Delete handles a resource that no longer exists. It queues the deletion of its topic, unless the resource had Sluice's
@@ -55,9 +55,9 @@ func (r *Reconciler) Forget(k types.NamespacedName) {
 func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
 	mustDeleteTopic, sameTopicKeys := r.index.Delete(t, unconfirmed)
 	if mustDeleteTopic {
-		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
+		r.queue.Add(batch.PriorityChange, client.ObjectKeyFromObject(t))
 	}
-	r.queue.Add(batch.Change, sameTopicKeys...)
+	r.queue.Add(batch.PriorityChange, sameTopicKeys...)
 }
 
 // needsReconcile reports whether a change has to be reconciled. Status updates and the addition of Sluice's finalizer are
@@ -111,7 +111,7 @@ func (w *workItem) retryAwaitingKafka(why string, wait time.Duration) {
 // retryLaterButStayInBatch is like retryAwaitingKafka, but the rest of this batch still processes the resource.
 func (w *workItem) retryLaterButStayInBatch(err error) {
 	w.requeue.retry, w.requeue.awaitsKafka = true, true
-	w.requeue.minWait, w.requeue.reason = max(w.requeue.minWait, kafka.Wait(err)), err.Error()
+	w.requeue.minWait, w.requeue.reason = max(w.requeue.minWait, kafka.RetryDelay(err)), err.Error()
 }
 
 func requeueUnanswered(items []*workItem, why string) {
@@ -154,11 +154,11 @@ func (r *reconciliation) requeueItem(w *workItem) {
 		r.queue.Add(w.priority, w.key())
 		return
 	case w.requeue.delay > 0:
-		r.queue.AddAfter(w.key(), batch.Resync, w.requeue.delay)
+		r.queue.AddAfter(w.key(), batch.PriorityResync, w.requeue.delay)
 	case w.resourceGone:
 		r.index.Forget(w.key(), w.topic.UID)
 		if r.index.NameOf(w.key()) != "" {
-			r.queue.Add(batch.Change, w.key()) // a newer resource with the same name was waiting for this deletion
+			r.queue.Add(batch.PriorityChange, w.key()) // a newer resource with the same name was waiting for this deletion
 		}
 	}
 	r.queue.Forget(w.key())

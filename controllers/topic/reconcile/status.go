@@ -20,7 +20,7 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 		w.requeueForReplicas()
 		if !w.requeue.retry {
 			// Any refusal to add partitions is reported below. Forget the refusal, so that the next resync tries again.
-			w.recentWrites.GrowthRefused, w.recentWrites.GrowthError = 0, ""
+			w.recentWrites.PartitionCountAtRefusal, w.recentWrites.AddPartitionsError = 0, ""
 		}
 		if w.described {
 			r.saveRecentWrites(w)
@@ -32,14 +32,14 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 			// Only status.replicasChange is updated, because the next batch needs the ID of a replication factor change that
 			// has just started.
 			if w.managesTopic {
-				s := topicplan.ChangeStatus(w.topic, w.replicasPlan.Next)
+				s := topicplan.StatusWithReplicasChange(w.topic, w.replicasPlan.Next)
 				w.setStatus(s)
 			}
 			continue
 		}
 		input := r.statusInput(w)
 		input.Waiting = w.mayRecover(problems)
-		s := topicplan.ReadyStatus(w.topic, input, problems, warnings, r.now)
+		s := topicplan.ReconciledStatus(w.topic, input, problems, warnings, r.now)
 		w.setStatus(s)
 		r.reportRecreated(ctx, w)
 	}
@@ -80,12 +80,12 @@ func (w *workItem) problemsAndWarnings() (problems, warnings []topicplan.Problem
 // partition with the fewest replicas.
 func (r *reconciliation) statusInput(w *workItem) topicplan.StatusInput {
 	if w.observed == nil {
-		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, r.now)}
+		return topicplan.StatusInput{Known: w.described, PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}
 	}
 	input := topicplan.StatusInput{
 		Known: true, Partitions: int64(w.observed.Partitions),
-		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed,
-			topicplan.Finding{Moved: w.fromOtherCluster, Managed: w.managesTopic, Recreated: w.recreatedWarning}, r.now),
+		PersistentWarnings: topicplan.UpdatedPersistentWarnings(w.topic, w.desired, w.observed,
+			topicplan.TopicOwnership{FromOtherCluster: w.fromOtherCluster, Managed: w.managesTopic, Recreated: w.recreatedWarning}, r.now),
 	}
 	if w.managesTopic {
 		input.Name, input.ID, input.Change = w.name, w.observed.ID, w.replicasPlan.Next

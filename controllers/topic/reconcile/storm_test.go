@@ -140,7 +140,7 @@ func (s *storm) pass(d, step time.Duration) {
 	for end := e.clock.Now().Add(d); ; {
 		if e.clock.Since(s.compared) >= e.config.ResyncInterval {
 			s.compared = e.clock.Now()
-			e.queue.Add(batch.Resync, e.index.Keys()...)
+			e.queue.Add(batch.PriorityResync, e.index.Keys()...)
 		}
 		s.work()
 		left := end.Sub(e.clock.Now())

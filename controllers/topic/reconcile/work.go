@@ -52,7 +52,7 @@ type reconciliation struct {
 	factorRefusals *factorRefusals
 	// inheritedDefaults are the config values that topics inherit from the brokers. They are read once per batch, and only if a
 	// write may delete records.
-	inheritedDefaults effective.Brokers
+	inheritedDefaults effective.DefaultsByBrokerGroup
 	defaultsErr       error
 	result            Result
 }
@@ -163,7 +163,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 	}
 	for _, w := range state.items {
 		w.recentWrites = r.recentWrites.load(w.name, w.topic, state.now)
-		w.replicasPlan.Next = w.recentWrites.Change(w.topic) // unchanged unless decideReplicas replaces it
+		w.replicasPlan.Next = w.recentWrites.CurrentReplicasChange(w.topic) // unchanged unless decideReplicas replaces it
 	}
 	return state
 }
@@ -341,6 +341,6 @@ func (r *reconciliation) handleNoAnswer(ctx context.Context, items []*workItem, 
 		ctrl.LoggerFrom(ctx).Error(err, "Kafka answers, but not to all calls: trying again", "topics", len(items))
 	}
 	for _, w := range items {
-		w.retryAwaitingKafka(err.Error(), kafka.Wait(err))
+		w.retryAwaitingKafka(err.Error(), kafka.RetryDelay(err))
 	}
 }

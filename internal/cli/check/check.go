@@ -30,8 +30,8 @@ var Formats = []string{FormatTable, FormatJSON}
 var (
 	// ErrFailed makes the process exit with 1.
 	ErrFailed = errors.New("the check found a problem")
-	// ErrUnknown makes the process exit with 3.
-	ErrUnknown = errors.New("the check could not see everything")
+	// ErrInconclusive makes the process exit with 3.
+	ErrInconclusive = errors.New("the check could not see everything")
 )
 
 // Options are the flags of the command.
@@ -45,8 +45,8 @@ type Options struct {
 	// DiskLimit is the disk usage, as a fraction, below which a disk is not reported as a risk. Zero selects the default.
 	DiskLimit float64
 	Output    string
-	// Program and Connection are the program name and the connection flags to use in suggested commands.
-	Program, Connection []string
+	// Program and ConnectionArgs are the program name and the connection flags to use in suggested commands.
+	Program, ConnectionArgs []string
 	// Progress, if set, receives a message when Kafka is slow to answer.
 	Progress io.Writer
 }
@@ -70,8 +70,8 @@ type Result struct {
 	BrokerCount    int       `json:"brokerCount"`
 	PartitionCount int       `json:"partitionCount"`
 	Broken         []Problem `json:"broken"`
-	// Without has one entry for each simulated outage of brokers or of a rack, with the partitions that it would break.
-	Without []health.Outage `json:"without"`
+	// SimulatedOutages has one entry for each simulated outage of brokers or of a rack, with the partitions that it would break.
+	SimulatedOutages []health.Outage `json:"without"`
 	// Risks may break something later, Unknown lists what could not be checked, and Notices do not affect the verdict.
 	Risks   []Problem `json:"risks"`
 	Unknown []Problem `json:"unknown"`
@@ -97,7 +97,7 @@ type Quorum struct {
 
 func quorumOf(cluster *health.Cluster) Quorum {
 	state, known := cluster.Quorum.Get()
-	q := Quorum{Checked: known || cluster.LacksController(), Behind: cluster.VotersBehind()}
+	q := Quorum{Checked: known || cluster.LacksActiveController(), Behind: cluster.VotersBehind()}
 	if known {
 		q.Leader = &state.Leader
 	}
@@ -136,7 +136,7 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 	case result.Verdict == Failed:
 		return ErrFailed
 	case result.Verdict == Unknown:
-		return ErrUnknown
+		return ErrInconclusive
 	}
 	return nil
 }
@@ -164,10 +164,10 @@ func (o Options) checkNodesAndRackExist(cluster *health.Cluster) error {
 	q := quorumOf(cluster)
 	// Without an active controller, the voters are unknown, so an ID that is no broker may still be a controller. Accepting the
 	// ID is safe, because the check never passes without an active controller.
-	if missing := brokerids.Without(o.WithoutBrokers, slices.Concat(brokers, q.Voters)); len(missing) > 0 && !cluster.LacksController() {
+	if missing := brokerids.Without(o.WithoutBrokers, slices.Concat(brokers, q.Voters)); len(missing) > 0 && !cluster.LacksActiveController() {
 		nodes := words.Brokers(brokers, maxListed)
 		if len(q.dedicatedControllers) > 0 {
-			nodes += ", and " + words.Named("controller", q.dedicatedControllers, maxListed)
+			nodes += ", and " + words.NounWithNames("controller", q.dedicatedControllers, maxListed)
 		}
 		return fmt.Errorf("--without-brokers: the cluster has no broker %d; it has %s", missing[0], nodes)
 	}
@@ -178,7 +178,7 @@ func (o Options) checkNodesAndRackExist(cluster *health.Cluster) error {
 		return errors.New("--without-rack: no broker has broker.rack set; name the brokers with --without-brokers")
 	default:
 		return fmt.Errorf("--without-rack: the cluster has no rack %s; it has %s", words.Quote(o.WithoutRack),
-			words.Named("rack", racks, maxListed))
+			words.NounWithNames("rack", racks, maxListed))
 	}
 }
 
@@ -190,7 +190,7 @@ func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) 
 	for i := range fullCluster.Partitions {
 		// Skip partitions that are known only from a reassignment. The metadata omits them, for example because ACLs hide the
 		// topic.
-		if !fullCluster.Partitions[i].Unlisted {
+		if !fullCluster.Partitions[i].MissingFromMetadata {
 			r.PartitionCount++
 		}
 	}
@@ -201,12 +201,12 @@ func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) 
 	report := cluster.Judge()
 	if opts.isStopCheck() {
 		outage := cluster.Without(opts.WithoutRack, opts.WithoutBrokers...)
-		r.Without = []health.Outage{outage}
+		r.SimulatedOutages = []health.Outage{outage}
 		// General risks do not matter for stopping these nodes, and unreadable data matters only if it could affect this outage.
 		report.Risks = nil
 		report.Unknown = cluster.UnknownFor(outage)
 	} else {
-		r.Without = cluster.WithoutEach()
+		r.SimulatedOutages = cluster.WithoutEach()
 	}
 	advice := newAdvisor(fullCluster, opts)
 	r.Broken = advice.withRemedies(report.Broken)
@@ -215,7 +215,7 @@ func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) 
 	r.Notices = advice.withRemedies(report.Notices)
 	// Any harmful outage fails the check. A full health check also fails on anything that is already broken or at risk.
 	switch {
-	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return !o.Harmless() }),
+	case slices.ContainsFunc(r.SimulatedOutages, func(o health.Outage) bool { return !o.Harmless() }),
 		!opts.isStopCheck() && len(r.Broken)+len(r.Risks) > 0:
 		r.Verdict = Failed
 	case len(r.Unknown) > 0:

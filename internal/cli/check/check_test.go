@@ -29,7 +29,7 @@ func newCluster(brokers int, racks ...string) *simulated.Cluster {
 
 func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	t.Helper()
-	opts.Program, opts.Connection = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
+	opts.Program, opts.ConnectionArgs = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
 	var out strings.Builder
 	err := Run(t.Context(), c, opts, &out)
 	if c.Writes() > 0 {
@@ -59,18 +59,18 @@ func TestVerdictDistinguishesHealthyAtRiskAndUnreadableClusters(t *testing.T) {
 		{"a single replica on the broker", func(c *simulated.Cluster) { c.Create("one", [][]int32{{0}}, 0) }, ErrFailed, ErrFailed},
 		{"a leftover throttle", func(c *simulated.Cluster) { c.SetLists("orders", "0:0", "0:3") }, ErrFailed, nil},
 		{"a standing throttle", func(c *simulated.Cluster) { c.SetLists("orders", "*", "*") }, nil, nil},
-		{"another replica has just died", func(c *simulated.Cluster) { c.Kill(1) }, ErrUnknown, ErrUnknown},
+		{"another replica has just died", func(c *simulated.Cluster) { c.Kill(1) }, ErrInconclusive, ErrInconclusive},
 		{"another replica is down", func(c *simulated.Cluster) { c.Kill(1); c.Step(time.Minute) }, ErrFailed, ErrFailed},
-		{"a hidden topic", func(c *simulated.Cluster) { c.Hide("orders", true) }, ErrUnknown, ErrUnknown},
+		{"a hidden topic", func(c *simulated.Cluster) { c.Hide("orders", true) }, ErrInconclusive, ErrInconclusive},
 		{"an ACL that hides no existing topic", func(c *simulated.Cluster) { c.Hide("other", true) }, nil, nil},
 		{"a hidden topic on a broker that is down", func(c *simulated.Cluster) {
 			c.Create("one", [][]int32{{4}}, 0)
 			c.Hide("one", true)
 			c.Kill(4)
 			c.Step(time.Minute)
-		}, ErrUnknown, ErrUnknown},
-		{"unreadable minimums", failing("MinInSyncReplicas"), ErrUnknown, ErrUnknown},
-		{"unreadable throttles", failing("ThrottledReplicas"), ErrUnknown, nil},
+		}, ErrInconclusive, ErrInconclusive},
+		{"unreadable minimums", failing("MinInSyncReplicas"), ErrInconclusive, ErrInconclusive},
+		{"unreadable throttles", failing("ThrottledReplicas"), ErrInconclusive, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCluster(5, "a", "b", "c")

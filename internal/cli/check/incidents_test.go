@@ -28,7 +28,7 @@ var minimumOfTwo = simulated.Options{Topics: simulated.TopicConfig{MinInSync: 2}
 func result(t *testing.T, c *simulated.Cluster, opts Options) (r Result) {
 	t.Helper()
 	opts.Output = FormatJSON
-	opts.Program, opts.Connection = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
+	opts.Program, opts.ConnectionArgs = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		errRun := Run(t.Context(), c, opts, &out)
@@ -70,7 +70,7 @@ func TestStoppingNodesIsRefusedIfTheQuorumWouldLoseItsMajority(t *testing.T) {
 	if r := result(t, c, without(2)); r.Verdict != Passed || !r.Quorum.Checked || len(r.Quorum.Voters) != 3 {
 		t.Errorf("one of three voters: %+v", r)
 	}
-	if r := result(t, c, without(0, 2)); r.Verdict != Failed || !r.Without[0].LosesQuorum {
+	if r := result(t, c, without(0, 2)); r.Verdict != Failed || !r.SimulatedOutages[0].LosesQuorum {
 		t.Errorf("two of three voters: %+v", r)
 	}
 	kill(c, 1)

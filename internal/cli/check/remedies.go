@@ -63,7 +63,7 @@ func (a advisor) withRemedies(findings []health.Finding) []Problem {
 	for i, f := range findings {
 		problems[i] = Problem{Finding: f, Remedy: f.Kind.Remedy()}
 		// No command can work without an active controller, and stale metadata may show problems that are already resolved.
-		if !a.LacksController() && a.Stale == nil {
+		if !a.LacksActiveController() && a.StaleMetadataErr == nil {
 			a.addCommand(&problems[i])
 		}
 	}
@@ -77,7 +77,7 @@ func (a advisor) addCommand(p *Problem) {
 	case health.BrokersDown, health.ReassignmentsStuck:
 		// A single command removes all brokers that are down, because one reassignment may depend on several of them.
 		if down := a.BrokersDown(); len(p.Brokers) > 0 {
-			a.suggestBrokerRemoval(p, "If you have lost "+words.Brokers(down, words.Few)+" for good", down)
+			a.suggestBrokerRemoval(p, "If you have lost "+words.Brokers(down, words.DefaultListLimit)+" for good", down)
 		}
 	case health.DisksOffline:
 		a.suggestBrokerRemoval(p, "If that takes long", p.Brokers)
@@ -101,7 +101,7 @@ func (a advisor) addCommand(p *Problem) {
 			p.Command = p.introduceCommands("", a.rebalanceCommand("--stop"))
 		}
 	case health.BrokersDemoted:
-		if promotable := brokerids.Both(p.Brokers, a.runningBrokers); len(promotable) > 0 {
+		if promotable := brokerids.Intersection(p.Brokers, a.runningBrokers); len(promotable) > 0 {
 			p.Command = p.introduceCommands("", a.rebalanceCommand("--promote-brokers", words.Join(promotable, ",")))
 		}
 	}
@@ -115,7 +115,7 @@ func (a advisor) addCommand(p *Problem) {
 // offline, because its leader is unknown.
 func (a advisor) suggestMove(p *Problem, leadIn string, removedBrokers []int32, commands ...string) {
 	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {
-		return q.Reassigning() && (q.Unlisted || q.Leader >= 0 && len(brokerids.Both(q.Adding, removedBrokers)) == 0)
+		return q.Reassigning() && (q.MissingFromMetadata || q.Leader >= 0 && len(brokerids.Intersection(q.Adding, removedBrokers)) == 0)
 	}) {
 		p.Remedy += " Replicas can be moved when the reassignments in flight have ended: check again then."
 		return
@@ -144,7 +144,7 @@ func (a advisor) suggestBrokerRemoval(p *Problem, condition string, removedBroke
 	remainingBrokers := len(brokerids.Without(a.runningBrokers, removedBrokers))
 	var hasMovableReplicas, tooFewBrokers bool
 	for i := range a.Partitions {
-		if q := &a.Partitions[i]; (q.Leader >= 0 || q.Unlisted) && len(brokerids.Both(q.Replicas, removedBrokers)) > 0 {
+		if q := &a.Partitions[i]; (q.Leader >= 0 || q.MissingFromMetadata) && len(brokerids.Intersection(q.Replicas, removedBrokers)) > 0 {
 			hasMovableReplicas, tooFewBrokers = true, tooFewBrokers || replicationFactor(q) > remainingBrokers
 		}
 	}
@@ -219,7 +219,7 @@ func (a advisor) explainUncleanElection(p *Problem) {
 			q := observed.FindPartition(a.Partitions, observed.TopicPartition{Topic: topic.Topic, Partition: id})
 			outOfSync := brokerids.Without(q.Replicas, a.LastInSync(q))
 			switch {
-			case len(brokerids.Both(outOfSync, a.runningBrokers)) == 0:
+			case len(brokerids.Intersection(outOfSync, a.runningBrokers)) == 0:
 				withoutCandidate = append(withoutCandidate, fmt.Sprintf("%s-%d", q.Topic, id))
 			case len(elections) < maxCommandsPerProblem:
 				elections = append(elections, a.kafkaToolCommand("kafka-leader-election.sh", "--election-type", "unclean",
@@ -228,7 +228,7 @@ func (a advisor) explainUncleanElection(p *Problem) {
 		}
 	}
 	if len(withoutCandidate) > 0 {
-		p.Remedy += " No other replica of " + words.List(withoutCandidate, words.Few) +
+		p.Remedy += " No other replica of " + words.List(withoutCandidate, words.DefaultListLimit) +
 			" is running: if those disks are lost, so are the records."
 	}
 	if len(elections) > 0 {
@@ -254,12 +254,12 @@ func (a advisor) moveCommand(flags ...string) string {
 }
 
 func (a advisor) rebalanceCommand(flags ...string) string {
-	return words.Command(slices.Concat(a.opts.Program, []string{"rebalance"}, a.opts.Connection, flags)...)
+	return words.Command(slices.Concat(a.opts.Program, []string{"rebalance"}, a.opts.ConnectionArgs, flags)...)
 }
 
 // kafkaToolCommand returns a command line for one of Kafka's own tools, with the connection flags.
 func (a advisor) kafkaToolCommand(name string, flags ...string) string {
-	connection := slices.Clone(a.opts.Connection)
+	connection := slices.Clone(a.opts.ConnectionArgs)
 	// kafka-leader-election.sh accepts --command-config only from Kafka 4.2 on (KIP-1147), so use the older name of that flag.
 	if i := slices.Index(connection, "--command-config"); i >= 0 && name == "kafka-leader-election.sh" {
 		connection[i] = "--admin.config"

@@ -33,16 +33,16 @@ func (r *Result) formatText(opts Options) string {
 	p.Paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
 	switch {
 	case len(r.ExcludedTopics) > 0:
-		p.Paragraph("", "Excluded, and not checked: "+words.Named("topic", r.ExcludedTopics, maxRows)+".")
+		p.Paragraph("", "Excluded, and not checked: "+words.NounWithNames("topic", r.ExcludedTopics, maxRows)+".")
 	case len(opts.ExcludedTopics) > 0:
 		p.Paragraph("", "No topic was excluded, because --exclude-topics matches none.")
 	}
 	p.writeProblems("Broken now", r.Broken)
 	if isStopCheck {
-		p.writeOutage(r.Without[0], r.describeNodesToStop())
+		p.writeOutage(r.SimulatedOutages[0], r.describeNodesToStop())
 	} else {
-		p.writeOutageTable(r.Without)
-		p.writeQuorumLosses(r.Without)
+		p.writeOutageTable(r.SimulatedOutages)
+		p.writeQuorumLosses(r.SimulatedOutages)
 	}
 	p.writeProblems("Risks", r.Risks)
 	p.writeProblems("Unknown", r.Unknown)
@@ -55,7 +55,7 @@ func (r *Result) formatText(opts Options) string {
 	// The check could not include the controllers in that rack, so the user must run it again with their IDs in
 	// --without-brokers, which also accepts controllers.
 	case opts.WithoutRack != "" && len(r.Quorum.dedicatedControllers) > 0:
-		p.Paragraph("", "Kafka does not report the racks of "+words.Named("controller", r.Quorum.dedicatedControllers, maxRows)+
+		p.Paragraph("", "Kafka does not report the racks of "+words.NounWithNames("controller", r.Quorum.dedicatedControllers, maxRows)+
 			". Name those in this rack with --without-brokers.")
 	}
 	return p.String()
@@ -63,14 +63,14 @@ func (r *Result) formatText(opts Options) string {
 
 // describeNodesToStop names the nodes that --without-brokers or --without-rack selects, such as "brokers 3, 4".
 func (r *Result) describeNodesToStop() string {
-	nodes, noun := r.Without[0].Brokers, "node"
+	nodes, noun := r.SimulatedOutages[0].Brokers, "node"
 	switch len(brokerids.Without(nodes, r.Quorum.dedicatedControllers)) {
 	case 0:
 		noun = "controller"
 	case len(nodes):
 		noun = "broker"
 	}
-	return words.Named(noun, nodes, maxRows)
+	return words.NounWithNames(noun, nodes, maxRows)
 }
 
 func (r *Result) explainVerdict(isStopCheck bool) string {
@@ -85,7 +85,7 @@ func (r *Result) explainVerdict(isStopCheck bool) string {
 		return "the cluster is not healthy"
 	case r.Verdict == Failed:
 		return "nothing was found broken, but the cluster is at risk"
-	case includesRacks(r.Without):
+	case includesRacks(r.SimulatedOutages):
 		return "nothing is broken, and no partition depends on one broker or rack"
 	}
 	return "nothing is broken, and no partition depends on one broker"

@@ -88,7 +88,7 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 	}
 	if len(topicsWithoutFactor) > 0 {
 		e.notef("note: spec.replicas is left out for the %s, because the replication factor differs between partitions or may be changing",
-			words.Named("topic", topicsWithoutFactor, words.Few))
+			words.NounWithNames("topic", topicsWithoutFactor, words.DefaultListLimit))
 	}
 	if len(opts.Policies) == 0 && slices.ContainsFunc(manifests, func(m manifest) bool { return m.Spec.Config[effective.RetentionMs] == "" }) {
 		e.notef("note: inherited configs are left out; if topic policies apply and the cluster has no Kafka resource, add --policies to also export the inherited configs that the policies limit")
@@ -97,7 +97,7 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		return err
 	}
 	if len(unreadableTopics) > 0 {
-		e.notef("error: left out the %s: %s", words.Named("topic", unreadableTopics, words.Few),
+		e.notef("error: left out the %s: %s", words.NounWithNames("topic", unreadableTopics, words.DefaultListLimit),
 			observed.Reason(configs[unreadableTopics[0]].Err()))
 		return ErrIncomplete
 	}
@@ -145,7 +145,7 @@ func (e *exporter) listTopics(ctx context.Context) (map[string][]observed.Partit
 		}
 	}
 	if len(skippedInternal) > 0 {
-		e.notef("note: skipped the %s; to export one, name it with --topics", words.Named("internal topic", skippedInternal, words.Few))
+		e.notef("note: skipped the %s; to export one, name it with --topics", words.NounWithNames("internal topic", skippedInternal, words.DefaultListLimit))
 	}
 	if pattern, err := e.admin.HiddenPattern(ctx); err != nil || pattern != "" {
 		e.notef("note: there may be more topics, because Kafka lists only those that this user may describe")
@@ -177,7 +177,7 @@ func (e *exporter) write(manifests []manifest, out io.Writer) error {
 		}
 	}
 	if len(existing) > 0 {
-		e.notef("note: kept the %s; to export a topic again, delete its file", words.Named("existing file", existing, words.Few))
+		e.notef("note: kept the %s; to export a topic again, delete its file", words.NounWithNames("existing file", existing, words.DefaultListLimit))
 	}
 	e.notef("%s exported", words.Count(len(manifests)-len(existing), "topic"))
 	return nil

@@ -54,7 +54,7 @@ func (e *exporter) refusedConfigs(m *manifest) (names []string) {
 		t.Spec.Config[name] = value
 	}
 	for _, v := range e.Policies.Check(policy.Request{
-		Topic: t, Cluster: effective.Cluster{Defaults: effective.UnknownDefaults, Operator: effective.Sluice},
+		Topic: t, Cluster: effective.Cluster{Defaults: effective.DefaultWithoutBrokerConfigs, Operator: effective.Sluice},
 		Usage: func(*policy.Policy, string, string) policy.Usage { return policy.Usage{} },
 	}) {
 		// Keep only violations of a limit on a topic config, as opposed to a rule for the topic name, for example.
@@ -78,7 +78,7 @@ func (e *exporter) findDifferingDefaults(ctx context.Context, configs []string) 
 			err = brokerErr
 			continue
 		}
-		defaults := effective.DefaultsFrom(func(name string) (string, bool) {
+		defaults := effective.DefaultsFromBrokerConfigs(func(name string) (string, bool) {
 			return brokerConfig[name].Value, brokerConfig[name].Value != ""
 		})
 		for _, name := range configs {
@@ -94,6 +94,6 @@ func (e *exporter) findDifferingDefaults(ctx context.Context, configs []string) 
 	}
 	if names := slices.Sorted(maps.Keys(e.differingDefaults)); len(names) > 0 {
 		e.notef("note: the brokers have different defaults for %s, so no inherited value is written into the manifests: set a value for each topic",
-			words.List(names, words.Few))
+			words.List(names, words.DefaultListLimit))
 	}
 }

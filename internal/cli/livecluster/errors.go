@@ -39,10 +39,10 @@ func newExplainedError(cause error, format string, args ...any) error {
 	return explainedError{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
 }
 
-// dataUnavailableError returns an error with the given message that matches validate.ErrNotKnown. That error means that some data
+// dataUnavailableError returns an error with the given message that matches validate.ErrDataUnavailable. That error means that some data
 // is not available from the cluster, and that validation should continue without it.
 func dataUnavailableError(cause error, format string, args ...any) error {
-	return newExplainedError(errors.Join(validate.ErrNotKnown, cause), format, args...)
+	return newExplainedError(errors.Join(validate.ErrDataUnavailable, cause), format, args...)
 }
 
 // findContext checks that the kubeconfig can be read and contains the named context, and returns the context's name. An empty
@@ -59,18 +59,18 @@ func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string
 	}
 	name = cmp.Or(name, config.CurrentContext)
 	names := slices.Sorted(maps.Keys(config.Contexts))
-	switch similar := words.Similar(name, names); {
+	switch similar := words.QuotedWithinOneTypo(name, names); {
 	case config.Contexts[name] != nil:
 		return name, nil
 	case len(names) == 0:
 		return "", newExplainedError(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
 	case name == "":
 		return "", newExplainedError(nil, "the kubeconfig has no current context: choose one of %s with --context",
-			words.List(names, words.Few))
+			words.List(names, words.DefaultListLimit))
 	case len(similar) > 0:
 		return "", newExplainedError(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
 	}
-	return "", newExplainedError(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
+	return "", newExplainedError(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.DefaultListLimit))
 }
 
 // firstOfAggregate returns the first error of a Kubernetes Aggregate, which errors.As cannot unwrap. It returns other errors
@@ -95,7 +95,7 @@ func unusableContextError(name string, err error) error {
 }
 
 // explainFailure explains why a request has failed, and returns nil if err is nil. If the user lacks a permission, or the cluster
-// lacks the kind or the object, the result matches validate.ErrNotKnown, so that validation continues without that data.
+// lacks the kind or the object, the result matches validate.ErrDataUnavailable, so that validation continues without that data.
 func (c *Cluster) explainFailure(requestedData string, err error) error {
 	status, hasStatus := errors.AsType[*apierrors.StatusError](err)
 	switch {

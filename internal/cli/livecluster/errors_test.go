@@ -110,7 +110,7 @@ func TestFailedKubernetesAPIRequestGivesAnErrorThatNamesTheCause(t *testing.T) {
 	} {
 		got, err := listTopics(t, kubeconfig("server: "+tc.server.URL+tc.cluster, tc.user), "prod")
 		got = strings.ReplaceAll(got, tc.server.URL, "URL")
-		if !strings.HasSuffix(got, tc.want) || strings.Count(got, ": ") > 1 || errors.Is(err, validate.ErrNotKnown) != tc.notKnown {
+		if !strings.HasSuffix(got, tc.want) || strings.Count(got, ": ") > 1 || errors.Is(err, validate.ErrDataUnavailable) != tc.notKnown {
 			t.Errorf("%s: got\n%s, want\n%s", name, got, tc.want)
 		}
 	}

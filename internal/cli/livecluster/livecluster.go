@@ -169,7 +169,7 @@ func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts
 		return nil, err
 	}
 	published := map[string]facts.Cluster{}
-	err := c.forEachItem(ctx, validate.KindFacts, &corev1.ConfigMapList{}, namespace, client.MatchingLabels{apiv1.LabelFacts: "true"}, func(o runtime.Object) error {
+	err := c.forEachItem(ctx, validate.KindConfigMap, &corev1.ConfigMapList{}, namespace, client.MatchingLabels{apiv1.LabelFacts: "true"}, func(o runtime.Object) error {
 		cm, ok := o.(*corev1.ConfigMap)
 		if !ok {
 			return nil
@@ -229,11 +229,11 @@ func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (boo
 // HasCertManager implements validate.Cluster.
 func (c *Cluster) HasCertManager() (bool, error) {
 	// cert-manager is installed if the API server serves its kinds.
-	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
+	installed, err := served.IsKindInstalled(c.reader.RESTMapper(), served.CertManager)
 	return installed, c.explainFailure("the kinds of cert-manager", err)
 }
 
-// checkNames returns validate.ErrNotKnown for a name that no Kubernetes object can have, such as an empty name or a name with a
+// checkNames returns validate.ErrDataUnavailable for a name that no Kubernetes object can have, such as an empty name or a name with a
 // slash. With that error, validation continues. The Kubernetes client's own error for such a name would abort the validation, as
 // if the cluster had failed.
 func checkNames(names ...string) error {

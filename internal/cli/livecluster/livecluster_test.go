@@ -19,10 +19,10 @@ func TestNoRequestIsSentIfTheObjectNameIsInvalid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := &Cluster{}
-			if o, err := c.Object(t.Context(), "KafkaTopic", at[0], at[1]); o != nil || !errors.Is(err, validate.ErrNotKnown) {
+			if o, err := c.Object(t.Context(), "KafkaTopic", at[0], at[1]); o != nil || !errors.Is(err, validate.ErrDataUnavailable) {
 				t.Errorf("got the object %v, %v", o, err)
 			}
-			if _, err := c.Exists(t.Context(), "Secret", at[0], at[1]); !errors.Is(err, validate.ErrNotKnown) {
+			if _, err := c.Exists(t.Context(), "Secret", at[0], at[1]); !errors.Is(err, validate.ErrDataUnavailable) {
 				t.Errorf("got %v", err)
 			}
 		})

@@ -20,9 +20,9 @@ import (
 // value of the wrong type.
 func (c *Cluster) Each(ctx context.Context, kind, namespace string, visit func(raw []byte)) error {
 	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)
-	// KindFacts is "ConfigMap". List only the ConfigMaps in which the operator publishes the observed state of each Kafka cluster
+	// KindConfigMap is "ConfigMap". List only the ConfigMaps in which the operator publishes the observed state of each Kafka cluster
 	// (its "facts"). They have the label LabelFacts.
-	if kind == validate.KindFacts {
+	if kind == validate.KindConfigMap {
 		version, labels = corev1.SchemeGroupVersion, client.MatchingLabels{apiv1.LabelFacts: "true"}
 	}
 	list := &unstructured.UnstructuredList{}

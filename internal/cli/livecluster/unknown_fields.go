@@ -29,7 +29,7 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 }
 
 // Schema implements validate.Cluster. It returns the schema of a kind from the API server's OpenAPI document, which is
-// downloaded only once. Every error matches validate.ErrNotKnown (data that is not available from the cluster), so that
+// downloaded only once. Every error matches validate.ErrDataUnavailable (data that is not available from the cluster), so that
 // validation continues without the schema.
 func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
 	if c.schemas == nil && c.schemasErr == nil {

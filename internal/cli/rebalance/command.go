@@ -22,16 +22,16 @@ type Command struct {
 	Kafka   Kafka
 	Options Options
 	Console Console
-	// Abandon is canceled at the second Ctrl-C. The command then exits at once, and may leave reassignments in flight. In
+	// ExitNowCtx is canceled at the second Ctrl-C. The command then exits at once, and may leave reassignments in flight. In
 	// contrast, canceling the context that is passed to Run stops the rebalance cleanly.
-	Abandon context.Context
+	ExitNowCtx context.Context
 	// Clock defaults to the system clock.
 	Clock clock.Clock
 
 	// tracker follows the state of the rebalance across all of its plans, and limits how often the command makes a new plan.
 	tracker *moves.Run
 	// userPlan is the plan that the user has passed with --execute. It is nil if the command makes its own plan.
-	userPlan *proposal.Given
+	userPlan *proposal.UserPlan
 	// latestSnapshot is the most recent snapshot of the cluster. It is nil while the command only continues a saved plan, which
 	// needs no snapshot.
 	latestSnapshot *proposal.Snapshot
@@ -50,8 +50,8 @@ func (c *Command) Run(ctx context.Context) error {
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}
 	}
-	// moves.Command tells the tracker that the CLI is moving the replicas, and not one of the operator's controllers.
-	c.tracker = moves.NewRun(moves.Command, c.Clock)
+	// moves.CLIRebalance tells the tracker that the CLI is moving the replicas, and not one of the operator's controllers.
+	c.tracker = moves.NewRun(moves.CLIRebalance, c.Clock)
 	file, savedPlan, err := c.loadPlanFiles(ctx)
 	if err != nil {
 		return err
@@ -126,13 +126,13 @@ func (c *Command) planAndExecute(ctx context.Context, file planFile) error {
 	}
 	// p.Replaces lists the reassignments in flight that add replicas to a broker that is being removed. They are canceled before
 	// the plan runs.
-	if len(p.Steps)+len(p.Replaces) > 0 || changesDemotionConfig(s, p.Operation) {
+	if len(p.Steps)+len(p.ReassignmentsToCancel) > 0 || changesDemotionConfig(s, p.Operation) {
 		_ = errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p)) // only warn, and move what can be moved
 		if err := c.confirm(ctx, s, p); err != nil {
 			return err
 		}
 	}
-	if len(p.Replaces) > 0 {
+	if len(p.ReassignmentsToCancel) > 0 {
 		if err := c.cancelReplacedReassignments(ctx, s, p); err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (c *Command) executeUntilGoalIsMet(ctx context.Context, file planFile, p *p
 		if len(p.Steps) > 0 || !isNewPlan {
 			switch err := c.saveAndExecute(ctx, file, p, isNewPlan); {
 			case errors.Is(err, errOnlyOfflineLeft):
-				return c.sayIncomplete(c.Abandon, p, fmt.Sprintf("the remaining partitions had no leader for %s", offlineTimeout))
+				return c.sayIncomplete(c.ExitNowCtx, p, fmt.Sprintf("the remaining partitions had no leader for %s", offlineTimeout))
 			case err != nil, c.Options.Stop:
 				return err
 			}
@@ -182,7 +182,7 @@ func (c *Command) saveAndExecute(ctx context.Context, file planFile, p *proposal
 // checkPlanIsComplete returns ErrIncomplete if the planner could not plan everything that was asked for: the plan leaves
 // partitions out, or leaves a disk above the limit.
 func checkPlanIsComplete(p *proposal.Proposal) error {
-	if len(p.LeftOut)+len(p.Unmet) > 0 {
+	if len(p.LeftOut)+len(p.UnmetGoals) > 0 {
 		return ErrIncomplete
 	}
 	return nil

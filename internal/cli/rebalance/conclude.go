@@ -81,8 +81,8 @@ func (c *Command) verifyGoal(ctx context.Context, p *proposal.Proposal) moves.Re
 	for {
 		// The first Ctrl-C cancels ctx, which ends only the pause. A running check ends at the second Ctrl-C, which cancels
 		// c.Abandon.
-		result := c.tracker.Verify(c.Abandon, check, planGoal)
-		if result.State != moves.Verifying || !c.pause(ctx, result.Again) {
+		result := c.tracker.Verify(c.ExitNowCtx, check, planGoal)
+		if result.State != moves.Verifying || !c.pause(ctx, result.NextCallDelay) {
 			return result
 		}
 	}
@@ -93,14 +93,14 @@ func (c *Command) verifyGoal(ctx context.Context, p *proposal.Proposal) moves.Re
 func (c *Command) reportOutcome(verdict goal.Verdict, p *proposal.Proposal) error {
 	c.warn(verdict.Warnings)
 	if len(p.Steps) > 0 { // if nothing moved, this warning has just been printed with the plan
-		c.warnAboutMetadataLogs(c.Abandon, p.Operation)
+		c.warnAboutMetadataLogs(c.ExitNowCtx, p.Operation)
 	}
 	if c.demotionConfigErr != nil {
 		verdict.Answer, verdict.Why = goal.NotMet, strings.TrimPrefix(verdict.Why+"; later plans will not know which brokers are demoted, because recording that in Kafka failed: "+c.demotionConfigErr.Error(), "; ")
 	}
 	switch verdict.Answer {
 	case goal.NotMet:
-		return c.sayIncomplete(c.Abandon, p, verdict.Why)
+		return c.sayIncomplete(c.ExitNowCtx, p, verdict.Why)
 	case goal.Unknown:
 		c.sayResult("Not known to be complete: %s.", verdict.Why)
 		return ErrIncomplete
@@ -121,7 +121,7 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 		c.sayResult("No replica is left in the emptied log directories.")
 	case placement.MoveTopics:
 		c.sayResult("All replicas of the chosen topics are on the chosen brokers.")
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		c.sayResult("Every partition of the chosen topics has the requested replication factor.")
 	case placement.AddBrokers:
 		c.sayResult("The added brokers hold their share of the replicas.")

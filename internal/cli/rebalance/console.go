@@ -23,8 +23,8 @@ import (
 type Console struct {
 	In       io.Reader
 	Out, Err io.Writer
-	// Answers is true if the command is interactive: In is a terminal, so the user can answer the confirmation prompt.
-	Answers bool
+	// Interactive is true if the command is interactive: In is a terminal, so the user can answer the confirmation prompt.
+	Interactive bool
 	// Columns returns the width of the terminal behind Err. It is nil if Err is not a terminal, and no progress bar is shown
 	// then.
 	Columns func() int
@@ -77,15 +77,15 @@ func (c *Command) confirm(ctx context.Context, plannedFrom *proposal.Snapshot, p
 var errCannotAsk = errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
 
 func (c *Command) askForConfirmation(ctx context.Context, p *proposal.Proposal) error {
-	if !c.Console.Answers {
+	if !c.Console.Interactive {
 		return errCannotAsk
 	}
-	question := "Move " + words.Size(p.Bytes()+p.Within())
+	question := "Move " + words.Size(p.Bytes()+p.BytesBetweenLogDirs())
 	switch {
 	case p.Operation.Mode.OnlyReorders():
 		question = "Change the leadership"
-	case len(p.Replaces) > 0:
-		question = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
+	case len(p.ReassignmentsToCancel) > 0:
+		question = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.ReassignmentsToCancel), "reassignment"), words.Size(p.Bytes()+p.BytesBetweenLogDirs()))
 	// Factors holds the new replication factor of each topic.
 	case len(p.Operation.Factors) > 0:
 		question = "Change the replication factor"
@@ -239,10 +239,10 @@ func (r *execution) reportEnd(result moves.Result) error {
 		return errOnlyOfflineLeft
 	// Moved only means that the executor has stopped working on the plan. A finished plan was handled above, so here the plan
 	// became outdated before its end.
-	case result.State == moves.Moved && r.userPlan != nil: // the plan from --execute became outdated, and is not replaced
+	case result.State == moves.MovesEnded && r.userPlan != nil: // the plan from --execute became outdated, and is not replaced
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, summary)
 		return ErrIncomplete
-	case result.State == moves.Moved: // the plan became outdated, and the caller makes a new one
+	case result.State == moves.MovesEnded: // the plan became outdated, and the caller makes a new one
 		r.say("Stopped: %s", summary)
 		return nil
 	case r.planPath == "":

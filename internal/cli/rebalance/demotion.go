@@ -64,7 +64,7 @@ func (c *Command) updateDemotionConfig(ctx context.Context, op placement.Operati
 	}
 	for began := c.Clock.Now(); !c.isDemotionConfigApplied(ctx, brokers, demoted); {
 		if c.Clock.Since(began) > goal.SettleTimeout || !c.pause(ctx, goal.RecheckInterval) {
-			return fmt.Errorf("not all brokers show the change of the option %s; run the same command again", observed.DemotionMark(brokers[0]))
+			return fmt.Errorf("not all brokers show the change of the option %s; run the same command again", observed.DemotionConfigName(brokers[0]))
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (c *Command) isDemotionConfigApplied(ctx context.Context, brokers []int32, 
 		return b.Fenced || demoted && slices.Contains(brokers, b.ID) // skip a demoted broker, which may be slow
 	})
 	anyAnswered := false
-	for _, answer := range observed.AskEach(brokersToAsk, func(b observed.Broker) observed.Value[observed.Config] {
+	for _, answer := range observed.MapConcurrently(brokersToAsk, func(b observed.Broker) observed.Value[observed.Config] {
 		return observed.From(c.Kafka.BrokerConfig(ctx, b.ID))
 	}) {
 		config, known := answer.Get()

@@ -44,7 +44,7 @@ func TestBrokerStaysDemotedUntilItIsPromoted(t *testing.T) {
 	if w.kafka.Writes() > writes {
 		t.Error("the second run has written")
 	}
-	w.ends(inMode(placement.Leaders), nil)
+	w.ends(inMode(placement.BalanceLeaders), nil)
 	w.prints("--promote-brokers=1")
 	w.leads(1, 0)
 	w.ends(inMode(placement.PromoteBrokers, 1), nil, "no longer demoted")
@@ -107,7 +107,7 @@ func TestBrokerThatIsDownCanBeDemotedButNotPromoted(t *testing.T) {
 }
 
 func TestBalancingLeadershipElectsThePreferredLeaderAfterABrokerRestart(t *testing.T) {
-	for _, opts := range []rebalance.Options{inMode(placement.Leaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
+	for _, opts := range []rebalance.Options{inMode(placement.BalanceLeaders), inMode(placement.PromoteBrokers, 1), inMode(placement.DemoteBrokers, 2)} {
 		w := newWorld(t)
 		w.kafka.Kill(1)
 		w.kafka.Step(time.Minute)

@@ -13,16 +13,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// The command either makes its own plan, or runs the user's plan (a proposal.Given) from the file that --execute names. This file
+// The command either makes its own plan, or runs the user's plan (a proposal.UserPlan) from the file that --execute names. This file
 // turns both into a proposal.Proposal: the list of steps to execute, with one step for each partition to change.
 
 // readUserPlan reads the plan in the file that --execute names. It returns nil if that flag is not set. The command never writes
 // to this file.
-func readUserPlan(opts Options, console Console) (*proposal.Given, error) {
+func readUserPlan(opts Options, console Console) (*proposal.UserPlan, error) {
 	if opts.Execute == "" {
 		return nil, nil
 	}
-	userPlan, err := readFile(opts.Execute, proposal.ReadGiven)
+	userPlan, err := readFile(opts.Execute, proposal.ReadUserPlan)
 	if err != nil {
 		return nil, words.FileError("--execute=", opts.Execute, err)
 	}
@@ -53,7 +53,7 @@ func sameFile(a, b string) bool {
 //
 // Reassignments in flight that add a replica to a broker that is being removed will be canceled first. makeProposal therefore
 // plans as if they were already canceled, and lists them in p.Replaces.
-func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, minISR map[string]int) (p *proposal.Proposal, err error) {
+func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.UserPlan, minISR map[string]int) (p *proposal.Proposal, err error) {
 	if userPlan == nil {
 		if err := checkOperation(s, opts.Operation); err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, 
 		if p, err = userPlan.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minISR}); err != nil {
 			err = fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", words.Printable(opts.Execute), err)
 		}
-	case opts.Operation.Mode == placement.ChangeReplicas:
+	case opts.Operation.Mode == placement.ChangeReplicationFactor:
 		p, err = planReplicationFactorChange(s, opts.Operation, opts.ReplicationFactor)
 	default:
 		p, err = proposal.Make(s, opts.Operation)
@@ -74,7 +74,7 @@ func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, 
 	if err != nil {
 		return nil, err
 	}
-	p.Replaces = toCancel
+	p.ReassignmentsToCancel = toCancel
 	return p, nil
 }
 
@@ -91,7 +91,7 @@ func (c *Command) makeCheckedProposal(ctx context.Context, s *proposal.Snapshot)
 	// Collect the topics that may lose replicas, either through the user's plan or through a canceled reassignment.
 	var topics []string
 	if c.userPlan != nil {
-		topics = c.userPlan.Shrinks(s)
+		topics = c.userPlan.TopicsLosingReplicas(s)
 	}
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; c.targetsRemovedBroker(p.Topic, p.Adding) {
@@ -104,7 +104,7 @@ func (c *Command) makeCheckedProposal(ctx context.Context, s *proposal.Snapshot)
 		return nil, err
 	}
 	p, err := makeProposal(s, c.Options, c.userPlan, minISR)
-	if err == nil && p.Operation.Mode == placement.ChangeReplicas {
+	if err == nil && p.Operation.Mode == placement.ChangeReplicationFactor {
 		err = c.checkReplicationFactors(ctx, s, p)
 	}
 	return p, err

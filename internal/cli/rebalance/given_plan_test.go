@@ -86,12 +86,12 @@ func (w *world) shows(opts rebalance.Options) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	given, err := proposal.ReadGiven(strings.NewReader(string(data)))
-	if err != nil || len(given.Targets) == 0 {
+	given, err := proposal.ReadUserPlan(strings.NewReader(string(data)))
+	if err != nil || len(given.TargetAssignments) == 0 {
 		w.Fatal(given, err)
 	}
 	partitions := w.partitions()
-	for _, t := range given.Targets {
+	for _, t := range given.TargetAssignments {
 		if p := observed.FindPartition(partitions, observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}); !slices.Equal(p.Replicas, t.Replicas) {
 			w.Errorf("%s-%d has %v, want %v", t.Topic, t.Partition, p.Replicas, t.Replicas)
 		}
@@ -113,7 +113,7 @@ func TestExecutingASavedPlanTwiceChangesKafkaOnlyOnce(t *testing.T) {
 			"disk":    diskRemoval("/a"),
 			"add":     {Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{3}}},
 			"balance": {Operation: placement.Operation{Mode: placement.Full}},
-			"relieve": {Operation: placement.Operation{Mode: placement.Relieve, DiskLimit: 0.1}},
+			"relieve": {Operation: placement.Operation{Mode: placement.RelieveDisks, DiskLimit: 0.1}},
 		} {
 			t.Run(name+" as "+format, func(t *testing.T) {
 				w := newWorld(t)
@@ -225,7 +225,7 @@ func TestSavedPlanDoesNotMovePartitionsThatWereCreatedLater(t *testing.T) {
 
 func TestRelieveFlagYieldsAnIncompleteResultIfADiskFillsUpAfterPlanning(t *testing.T) {
 	w := newWorld(t)
-	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.Relieve}}, rebalance.FormatJSON)
+	given := w.review(rebalance.Options{Operation: placement.Operation{Mode: placement.RelieveDisks}}, rebalance.FormatJSON)
 	w.kafka.Fill(0, w.onlyDir(0), 900*gb)
 	w.ends(given, rebalance.ErrIncomplete, "broker 0 would be 83.7% full")
 }

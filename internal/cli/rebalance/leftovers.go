@@ -18,7 +18,7 @@ import (
 // moves between log directories is only a rate in the broker config, which an administrator may have set on purpose. That rate
 // therefore counts as a leftover only on the brokers that --remove-disks names.
 func (c *Command) findLeftoverThrottles(s *proposal.Snapshot) executor.Leftovers {
-	throttles := executor.FindLeftovers(s)
+	throttles := executor.FindLeftoverThrottles(s)
 	for id := range c.Options.Operation.Disks {
 		if logDirRate := s.Throttles.Rates[id].WithinBroker; logDirRate != nil {
 			rates := throttles.Rates[id]

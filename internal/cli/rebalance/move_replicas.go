@@ -21,7 +21,7 @@ const (
 // that file must be kept, so that running the same command again can continue the plan.
 func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Proposal, isNewPlan bool) (resumable bool, err error) {
 	r := &execution{
-		Command: c, planPath: planPath, engine: moves.Engine{Turn: executor.New(c.Kafka, p, c.Clock).Turn},
+		Command: c, planPath: planPath, engine: moves.Engine{RunIteration: executor.New(c.Kafka, p, c.Clock).Turn},
 		settings: executor.Settings{Throttle: c.Options.Throttle, Stop: c.Options.Stop},
 		view:     newProgressView(c.Console, c.Clock), retryDelay: minRetryDelay,
 	}
@@ -45,7 +45,7 @@ func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Pro
 		}
 		select {
 		case <-c.Clock.After(wait):
-		case <-c.Abandon.Done(): // the second Ctrl-C: exit without cleanup
+		case <-c.ExitNowCtx.Done(): // the second Ctrl-C: exit without cleanup
 		case <-stop:
 			stop = nil
 			r.settings.Stop = true
@@ -86,9 +86,9 @@ type execution struct {
 // if the execution has ended, its result.
 func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
 	// The tracker runs the engine once, and translates its progress into the state of the rebalance, such as Moving or Blocked.
-	result := r.tracker.Move(r.Abandon, r.engine, r.settings)
+	result := r.tracker.Move(r.ExitNowCtx, r.engine, r.settings)
 	switch {
-	case r.Abandon.Err() != nil:
+	case r.ExitNowCtx.Err() != nil:
 		return 0, true, r.reportExitWithoutCleanup()
 	case result.State == moves.Abandoned: // an error has made the tracker give up on stopping cleanly
 		r.view.say("%v", result.Err)
@@ -116,5 +116,5 @@ func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
 		r.reportedOutOfDate = true
 		r.view.say("The cluster has changed, and too much of the plan no longer applies: stopping.")
 	}
-	return result.Again, false, nil
+	return result.NextCallDelay, false, nil
 }

@@ -52,7 +52,7 @@ func (c *Command) warnAboutOfflineMoves(s *proposal.Snapshot, p *proposal.Propos
 	if len(names) == 0 {
 		return nil
 	}
-	c.warn([]string{words.Named("offline partition", names, maxListedOfflinePartitions) +
+	c.warn([]string{words.NounWithNames("offline partition", names, maxListedOfflinePartitions) +
 		" cannot be moved without a leader to copy from"})
 	return ErrIncomplete
 }
@@ -91,7 +91,7 @@ func (c *Command) describeUnmovedOfflinePartitions(ctx context.Context, p *propo
 	for i := range partitions {
 		current := &partitions[i]
 		// An Unlisted partition is missing from the metadata, so it is unknown whether it has a leader.
-		if target, shouldMove := targets[current.Key()]; shouldMove && current.Leader < 0 && !current.Unlisted &&
+		if target, shouldMove := targets[current.Key()]; shouldMove && current.Leader < 0 && !current.MissingFromMetadata &&
 			(current.Reassigning() || !slices.Equal(current.Replicas, target)) {
 			out = append(out, fmt.Sprintf("%s-%d (on %s)", current.Topic, current.ID,
 				words.Brokers(brokerids.Without(current.Replicas, current.Adding), words.All)))

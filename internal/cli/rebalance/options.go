@@ -99,7 +99,7 @@ func printKafkaFormat(p *proposal.Proposal, console Console) error {
 	if brokers, _ := demotionChange(p.Operation); len(brokers) > 0 {
 		console.say("Kafka's format does not say which brokers are demoted: to record that for later plans, run this command without --dry-run, or save the plan with -o json and run it with --execute.")
 	}
-	if len(p.Replaces) > 0 {
+	if len(p.ReassignmentsToCancel) > 0 {
 		console.say("Kafka's format has no cancellations: if another tool runs this plan, first cancel the reassignments that it replaces.")
 	}
 	data, err := proposal.KafkaJSON(p.Targets())

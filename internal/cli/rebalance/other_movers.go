@@ -35,7 +35,7 @@ func (c *Command) observeUnlessOthersMoveReplicas(ctx context.Context) (*proposa
 	if err := c.refuseOtherMoves(ctx, nil); err != nil {
 		return nil, err
 	}
-	throttlesBefore := executor.FindLeftovers(s)
+	throttlesBefore := executor.FindLeftoverThrottles(s)
 	// refuseOtherMoves has just found no reassignment of another tool, so any that the snapshot still shows has ended since.
 	hasJustEnded := func(p proposal.PartitionSnapshot) bool {
 		return isCopying(&p) && !c.targetsRemovedBroker(p.Topic, p.Adding)
@@ -49,7 +49,7 @@ func (c *Command) observeUnlessOthersMoveReplicas(ctx context.Context) (*proposa
 	if s, err = c.observe(ctx); err != nil {
 		return nil, err
 	}
-	if throttlesNow := executor.FindLeftovers(s); !throttlesNow.None() &&
+	if throttlesNow := executor.FindLeftoverThrottles(s); !throttlesNow.None() &&
 		!reflect.DeepEqual(throttlesNow.Replicas, throttlesBefore.Replicas) {
 		return nil, alreadyMovingError("the throttles of another rebalance keep changing")
 	}
@@ -86,7 +86,7 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ownSteps []proposal.Step
 		p := &partitions[i]
 		// Skip offline partitions. A partition that is missing from the metadata (Unlisted), for example because ACLs hide its
 		// topic, is not skipped, because its leader is unknown.
-		if !p.Reassigning() || p.Leader < 0 && !p.Unlisted {
+		if !p.Reassigning() || p.Leader < 0 && !p.MissingFromMetadata {
 			continue
 		}
 		s := steps[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}]
@@ -137,7 +137,7 @@ func (c *Command) explainOtherReassignments(others []*observed.Partition, regist
 		firstSteps += "end the interrupted rebalance with --stop, and "
 	}
 	return fmt.Errorf("replicas are already being moved (%s), and the reassignment of %s cannot end without %s: start the brokers that are down, or %scancel the reassignment and move all replicas off %s with:\n  %s",
-		evidence, words.Named("partition", stuck, words.Few), words.Brokers(downBrokers, words.All),
+		evidence, words.NounWithNames("partition", stuck, words.DefaultListLimit), words.Brokers(downBrokers, words.All),
 		firstSteps, words.Brokers(brokersToRemove, words.All),
 		words.Command(slices.Concat(c.Options.Invocation, []string{"--remove-brokers", words.Join(brokersToRemove, ",")})...))
 }

@@ -148,7 +148,7 @@ func (w *world) race(all ...rebalance.Options) []error {
 		resume, _ := iter.Pull(func(yield func(time.Time) bool) {
 			var out bytes.Buffer
 			r := &rival{Cluster: w.kafka, giveWay: yield, now: w.Now}
-			c := rebalance.Command{Kafka: r, Options: opts, Abandon: w.Context(), Clock: rivalClock{w, r}, Console: rebalance.Console{Out: &out, Err: &out}}
+			c := rebalance.Command{Kafka: r, Options: opts, ExitNowCtx: w.Context(), Clock: rivalClock{w, r}, Console: rebalance.Console{Out: &out, Err: &out}}
 			errs[i] = c.Run(w.Context())
 			w.Logf("%s\n%v", &out, errs[i])
 		})

@@ -52,7 +52,7 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	p, err := proposal.Decode(data)
 	switch kind := proposal.KindOf(data); {
 	case err == nil:
-	case kind == proposal.PlanFile: // the output of --dry-run -o json, which belongs to --execute
+	case kind == proposal.UserPlanFile: // the output of --dry-run -o json, which belongs to --execute
 		return nil, fmt.Errorf("--plan names the file in which a rebalance is stored while it runs; to run the plan in this file, "+
 			"remove planning flags such as --remove-brokers and --topics, and replace --plan by %s", words.Command("--execute", f.path))
 	case kind == proposal.StoredPlanFile: // the right kind of file, but it cannot be decoded

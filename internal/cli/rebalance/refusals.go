@@ -24,7 +24,7 @@ func checkOperation(s *proposal.Snapshot, op placement.Operation) error {
 		// A broker that is not registered still counts as existing if a partition lists it as a replica.
 		hasReplicaOnBroker := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
 		if !slices.Contains(knownIDs, id) && !slices.ContainsFunc(s.Partitions, hasReplicaOnBroker) {
-			if s.OnlyRunning { // before 4.0, Kafka lists only the running brokers
+			if s.ListsOnlyRunningBrokers { // before 4.0, Kafka lists only the running brokers
 				return fmt.Errorf("broker %d does not run, and has no replica in any topic that this user may describe: check the ID, or start the broker; "+
 					"before 4.0, Kafka does not list stopped brokers, and the known brokers are %s", id, words.Join(knownIDs, " "))
 			}

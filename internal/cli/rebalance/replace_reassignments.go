@@ -17,11 +17,11 @@ import (
 
 // reassignmentsToReplace returns the reassignments in flight that the command will cancel. A plan from --execute (userPlan)
 // cancels only the reassignments that its file lists, because the user has not reviewed any others.
-func reassignmentsToReplace(s *proposal.Snapshot, opts Options, userPlan *proposal.Given, minISR map[string]int) []proposal.Step {
+func reassignmentsToReplace(s *proposal.Snapshot, opts Options, userPlan *proposal.UserPlan, minISR map[string]int) []proposal.Step {
 	if userPlan == nil {
 		return s.Replaceable(opts.Operation, minISR)
 	}
-	return slices.DeleteFunc(s.Replaceable(userPlan.Operation(), minISR), func(s proposal.Step) bool { return !userPlan.Lists(s) })
+	return slices.DeleteFunc(s.Replaceable(userPlan.Operation(), minISR), func(s proposal.Step) bool { return !userPlan.ShowsCancellationOf(s) })
 }
 
 // targetsRemovedBroker reports whether a reassignment adds a replica to a broker that the command removes. adding lists the
@@ -49,14 +49,14 @@ func (c *Command) countCopiesToRemovedBrokers(s *proposal.Snapshot) (n int) {
 func (c *Command) cancelReplacedReassignments(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
 	// Turn runs one iteration of the executor, and tracker.Move calls it once. With Stop set, an iteration cancels reassignments
 	// instead of starting them.
-	engine := moves.Engine{Turn: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
-	tracker := moves.NewRun(moves.Command, c.Clock)
-	c.say("Canceling %s.", words.Count(len(p.Replaces), "reassignment"))
+	engine := moves.Engine{RunIteration: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
+	tracker := moves.NewRun(moves.CLIRebalance, c.Clock)
+	c.say("Canceling %s.", words.Count(len(p.ReassignmentsToCancel), "reassignment"))
 	for {
 		// Brokers that are down and being removed will not return (Lost), so a cancellation does not wait for their replicas to
 		// be in sync. Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels the
 		// context c.Abandon, ends it.
-		result := tracker.Move(c.Abandon, engine, executor.Settings{Stop: true, Lost: before.Down(p.Operation.Brokers)})
+		result := tracker.Move(c.ExitNowCtx, engine, executor.Settings{Stop: true, LostBrokers: before.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)
 		}
@@ -64,16 +64,16 @@ func (c *Command) cancelReplacedReassignments(ctx context.Context, before *propo
 			c.warn(result.Progress.Warnings)
 			break
 		}
-		if !c.pause(c.Abandon, max(result.Again, minRetryDelay)) {
+		if !c.pause(c.ExitNowCtx, max(result.NextCallDelay, minRetryDelay)) {
 			c.sayResult("Stopped at once: reassignments may still be in flight, and throttles might still be set. Run the same command again.")
 			return errStopped
 		}
 	}
-	after, err := c.awaitCancellations(ctx, p.Replaces)
+	after, err := c.awaitCancellations(ctx, p.ReassignmentsToCancel)
 	if err != nil {
 		return err
 	}
-	if hasAssignmentChanged(before.AfterCanceling(p.Replaces), after) {
+	if hasAssignmentChanged(before.AfterCanceling(p.ReassignmentsToCancel), after) {
 		c.say("Replicas have moved meanwhile, so the plan no longer applies.")
 		return errPlanOutOfDate
 	}
@@ -88,7 +88,7 @@ const cancellationTimeout = maxGapBetweenMoves
 // this. The wait is needed because the broker that answers may have stale metadata.
 func (c *Command) awaitCancellations(ctx context.Context, canceled []proposal.Step) (*proposal.Snapshot, error) {
 	for began := c.Clock.Now(); ctx.Err() == nil; c.pause(ctx, goal.RecheckInterval) {
-		snapshot, err := c.observe(c.Abandon)
+		snapshot, err := c.observe(c.ExitNowCtx)
 		if err != nil {
 			return nil, err
 		}

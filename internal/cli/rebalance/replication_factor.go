@@ -48,7 +48,7 @@ func checkEnoughBrokers(s *proposal.Snapshot, scope placement.Scope, factor int1
 		return nil
 	case len(unusable) > 0:
 		return fmt.Errorf("--replication-factor=%d needs as many brokers, and only %d of %d can take replicas (down, cordoned or excluded: %s): choose a lower factor, or make more brokers available",
-			factor, usable, len(s.Brokers), words.Brokers(unusable, words.Few))
+			factor, usable, len(s.Brokers), words.Brokers(unusable, words.DefaultListLimit))
 	default:
 		return fmt.Errorf("--replication-factor=%d needs as many brokers, and the cluster has %d: choose a lower factor, or add brokers", factor, usable)
 	}
@@ -86,7 +86,7 @@ func (c *Command) checkReplicationFactors(ctx context.Context, s *proposal.Snaps
 	var topicsBelowMinISR []string
 	for i := range p.Steps {
 		step := &p.Steps[i]
-		lagging := brokerids.Both(step.To, s.Partition(step.Topic, step.Partition).OutOfSync)
+		lagging := brokerids.Intersection(step.To, s.Partition(step.Topic, step.Partition).OutOfSync)
 		if len(step.To) < len(step.From) && len(lagging) > 0 {
 			return fmt.Errorf("%s-%d would lose replicas and keep the replica on broker %d, which is not in sync: start that broker if it is down, and wait until it has caught up",
 				words.Printable(step.Topic), step.Partition, lagging[0])
@@ -102,7 +102,7 @@ func (c *Command) checkReplicationFactors(ctx context.Context, s *proposal.Snaps
 		// Sluice would also refuse the rollback file, because it lowers the replication factor below min.insync.replicas again.
 		c.warn([]string{fmt.Sprintf("min.insync.replicas is above the current replication factor of %s, so writes with acks=all fail on each partition until its new replicas are in sync, "+
 			"and a rollback is refused. To avoid both, lower that topic config first",
-			words.Named("topic", slices.Compact(topicsBelowMinISR), words.Few))})
+			words.NounWithNames("topic", slices.Compact(topicsBelowMinISR), words.DefaultListLimit))})
 	}
 	return nil
 }

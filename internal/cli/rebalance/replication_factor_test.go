@@ -15,7 +15,7 @@ const factorChanged = "has the requested replication factor"
 
 func factorChange(factor int16, topics ...string) rebalance.Options {
 	return rebalance.Options{
-		Operation:         placement.Operation{Mode: placement.ChangeReplicas, Scope: placement.Scope{Topics: topics}},
+		Operation:         placement.Operation{Mode: placement.ChangeReplicationFactor, Scope: placement.Scope{Topics: topics}},
 		ReplicationFactor: factor, Yes: true,
 	}
 }

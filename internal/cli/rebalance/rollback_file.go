@@ -60,14 +60,14 @@ func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created 
 
 // read returns the assignments that the file already contains, or nil if the file does not exist.
 func (f *rollbackFile) read() ([]proposal.Target, error) {
-	content, err := readFile(f.path(), proposal.ReadGiven)
+	content, err := readFile(f.path(), proposal.ReadUserPlan)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the rollback file %s cannot be read: %w; repair or rename it, then run the same command again", words.Printable(f.path()), err)
 	}
-	return content.Targets, nil
+	return content.TargetAssignments, nil
 }
 
 // create writes a new rollback file. If another rebalance already has a file of that name, create advances f.startTime by a

@@ -84,17 +84,17 @@ func splitList(value string) []string {
 // refuseContradictions returns an error if the flags both allow and forbid moving replicas or leaders to the same broker.
 func refuseContradictions(op *placement.Operation) error {
 	scope := op.Scope
-	if both := brokerids.Both(scope.Brokers, scope.ExcludedBrokers); len(both) > 0 {
+	if both := brokerids.Intersection(scope.Brokers, scope.ExcludedBrokers); len(both) > 0 {
 		return fmt.Errorf("--to-brokers and --exclude-brokers both name broker %d: remove it from one", both[0])
 	}
-	if both := brokerids.Both(op.Brokers, scope.ExcludedBrokers); op.Mode == placement.PromoteBrokers && len(both) > 0 {
+	if both := brokerids.Intersection(op.Brokers, scope.ExcludedBrokers); op.Mode == placement.PromoteBrokers && len(both) > 0 {
 		return fmt.Errorf("--promote-brokers and --exclude-brokers both name broker %d: remove it from one", both[0])
 	}
 	// receivers are the brokers that must be allowed to get replicas. --remove-disks moves replicas within each of its brokers.
 	flag, receivers := "--remove-disks", slices.Sorted(maps.Keys(op.Disks))
 	if op.Mode == placement.AddBrokers {
 		flag, receivers = "--add-brokers", op.Brokers
-	} else if both := brokerids.Both(scope.Brokers, op.Brokers); len(both) > 0 {
+	} else if both := brokerids.Intersection(scope.Brokers, op.Brokers); len(both) > 0 {
 		return fmt.Errorf("--to-brokers and --remove-brokers both name broker %d: remove it from one", both[0])
 	}
 	for _, id := range receivers {
@@ -147,7 +147,7 @@ func checkEntriesMatchTopics(flag string, entries, topics []string) error {
 			}
 		} else if _, found := slices.BinarySearch(topics, entry); !found {
 			remedy := "correct the name, or remove it"
-			if similar := words.Similar(entry, topics); len(similar) > 0 {
+			if similar := words.QuotedWithinOneTypo(entry, topics); len(similar) > 0 {
 				remedy = "did you mean " + similar[0] + "?"
 			}
 			return fmt.Errorf("%s: there is no topic %s that this user may describe: %s", flag, words.Quote(entry), remedy)

@@ -19,7 +19,7 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if err != nil {
 		return words.FileError("--from-snapshot=", path, err)
 	}
-	if !s.Counted {
+	if !s.HasPartitionCount {
 		note := fmt.Sprintf(`%s has no "partitionCount", like the snapshots of Sluice 0.2.0 and older, so Sluice cannot tell whether it was cut short. It has %s`,
 			path, words.Count(len(s.Partitions), "partition"))
 		console.Stream.addWarning(note)
@@ -36,7 +36,7 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if err != nil {
 		return err
 	}
-	if userPlan != nil && len(userPlan.Shrinks(s)) > 0 {
+	if userPlan != nil && len(userPlan.TopicsLosingReplicas(s)) > 0 {
 		console.say("The plan lowers the replication factor of some partitions. A snapshot does not have min.insync.replicas, which is therefore checked only when the plan runs.")
 	}
 	if opts.ReplicationFactor > 0 {

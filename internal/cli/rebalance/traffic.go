@@ -20,7 +20,7 @@ func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error
 	if err := checkOperation(s, c.Options.Operation); err != nil {
 		return nil, err
 	}
-	if !c.Options.DryRun && !c.Options.Yes && !c.Console.Answers {
+	if !c.Options.DryRun && !c.Options.Yes && !c.Console.Interactive {
 		return nil, errCannotAsk
 	}
 	if c.measuredTraffic, err = c.measureTraffic(ctx); err != nil {

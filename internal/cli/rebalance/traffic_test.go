@@ -60,7 +60,7 @@ func TestReplanningReusesTheTrafficMeasurement(t *testing.T) {
 
 func TestSavedPlanToBalanceTrafficRunsWithoutMeasuringTrafficAgain(t *testing.T) {
 	w := hotWorld(t)
-	if w.ends(w.review(withTraffic(placement.Leaders), rebalance.FormatJSON), nil); w.said(measuring) || w.on(0) != 44 || w.on(1) != 44 {
+	if w.ends(w.review(withTraffic(placement.BalanceLeaders), rebalance.FormatJSON), nil); w.said(measuring) || w.on(0) != 44 || w.on(1) != 44 {
 		t.Error("it has measured or copied")
 	}
 	w.prints("4.00 -> 2.00", "only copying replicas would help")

@@ -88,8 +88,8 @@ func (w *world) run(opts rebalance.Options) error {
 	w.err.Reset()
 	opts.PlanFile = w.file
 	c := rebalance.Command{
-		Kafka: w.kafka, Options: opts, Abandon: w.abandoned, Clock: w,
-		Console: rebalance.Console{In: w, Out: w, Err: &w.err, Answers: w.canAnswer},
+		Kafka: w.kafka, Options: opts, ExitNowCtx: w.abandoned, Clock: w,
+		Console: rebalance.Console{In: w, Out: w, Err: &w.err, Interactive: w.canAnswer},
 	}
 	if w.columns > 0 {
 		c.Console.Columns = func() int { return w.columns }

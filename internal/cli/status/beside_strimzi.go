@@ -19,7 +19,7 @@ import (
 
 // addScaling adds the current scaling or requested rebalance to r, the cluster's section of the report: to r.Moving if replicas
 // are being moved, and to r.Waiting if the work is blocked, has not started yet, or needs the user.
-func (c *cluster) addScaling(r *Cluster) {
+func (c *cluster) addScaling(r *ClusterReport) {
 	name := strimziscaling.ConfigMapName(c.name)
 	record, err := strimziscaling.ParseRecord(c.configMapData(name))
 	item := Item{Reason: cmp.Or(record.Reason, record.State), Message: record.Message, Since: record.Since}
@@ -33,14 +33,14 @@ func (c *cluster) addScaling(r *Cluster) {
 		}
 		item.Message = subject + ": " + strings.TrimPrefix(item.Message, subject+": ")
 		r.Moving = append(r.Moving, withProgress(item, c.configMapData(name)))
-	case blocker.Cause == moves.NotEnabled, blocker.Cause == moves.ReconciliationPaused, blocker.Cause == moves.NotStarted:
+	case blocker.Cause == moves.NotEnabled, blocker.Cause == moves.ReconciliationPaused, blocker.Cause == moves.ClusterNotStarted:
 		// The conditions of the Kafka already report these cases: the feature is off, the Kafka is paused, or the cluster has not
 		// started yet.
 	case blocker.Blocks():
 		if record.State != strimziscaling.Paused {
 			item = Item{Reason: strimziscaling.Paused}
 		}
-		item.Message = c.describePendingScaling(record) + blocker.Explain("no replica is moved")
+		item.Message = c.describePendingScaling(record) + blocker.MessageWithEffect("no replica is moved")
 		item.Next = c.stepsToResumeMoves(blocker)
 		r.Waiting = append(r.Waiting, item)
 	case c.hasUnhandledScaling(record):
@@ -72,22 +72,22 @@ func (c *cluster) addScaling(r *Cluster) {
 //   - Scale-down: a leaving broker is still in the list. The operator removes a leaving broker from the list as soon as it sees
 //     the scale-down, unless the automatic emptying of brokers is turned off.
 func (c *cluster) hasUnhandledScaling(record strimziscaling.Record) bool {
-	pools := c.StrimziScaling(record.Known)
+	pools := c.StrimziScaling(record.KnownBrokers)
 	isIdleOrReady := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
-	// pools.Leaving and pools.Gained are the IDs of removed and of new brokers. IsOff tells whether automatic rebalancing is
+	// pools.Leaving and pools.Gained are the IDs of removed and of new brokers. IsModeOff tells whether automatic rebalancing is
 	// turned off for a mode.
-	hasUnhandledScaleDown := !pools.IsOff(apiv1.ModeRemoveBrokers) && len(brokerids.Both(pools.Leaving, record.Known)) > 0
-	return isIdleOrReady && (len(pools.Gained) > 0 || hasUnhandledScaleDown)
+	hasUnhandledScaleDown := !pools.IsModeOff(apiv1.ModeRemoveBrokers) && len(brokerids.Intersection(pools.Leaving, record.KnownBrokers)) > 0
+	return isIdleOrReady && (len(pools.AwaitingReplicas) > 0 || hasUnhandledScaleDown)
 }
 
 // describePendingScaling names the brokers that the node pools are removing or adding, as a prefix for a message. It returns an
 // empty string if no node pool is being scaled.
 func (c *cluster) describePendingScaling(record strimziscaling.Record) string {
-	switch pools := c.StrimziScaling(record.Known); {
+	switch pools := c.StrimziScaling(record.KnownBrokers); {
 	case len(pools.Leaving) > 0:
 		return autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: pools.Leaving}.String() + ": "
-	case len(pools.Gained) > 0:
-		return autorebalance.Operation{Mode: apiv1.ModeAddBrokers, Brokers: pools.Gained}.String() + ": "
+	case len(pools.AwaitingReplicas) > 0:
+		return autorebalance.Operation{Mode: apiv1.ModeAddBrokers, Brokers: pools.AwaitingReplicas}.String() + ": "
 	}
 	return ""
 }

@@ -138,11 +138,11 @@ func TestPodsThatAreDownAreGroupedByCauseInTheReport(t *testing.T) {
 			k.refuse = forbid(test.forbidden...)
 			r := k.report(t)
 			var causes []string
-			for _, item := range r.Clusters[0].Causes {
+			for _, item := range r.Clusters[0].PodDownCauses {
 				causes = append(causes, item.Reason+" "+item.Object)
 			}
-			if got := strings.Join(causes, ", "); got != test.cause || len(r.Unread) > 0 {
-				t.Errorf("got %q and %+v, want %q", got, r.Unread, test.cause)
+			if got := strings.Join(causes, ", "); got != test.cause || len(r.FailedRequests) > 0 {
+				t.Errorf("got %q and %+v, want %q", got, r.FailedRequests, test.cause)
 			}
 			condition := "these pods are not ready"
 			if test.cause != "" {
@@ -192,7 +192,7 @@ func TestKafkaIsNotReportedAsReadyWhileTheOperatorIsDown(t *testing.T) {
 	expectText(t, scene(t).report(t), "run by Sluice, ready")
 	expectText(t, scene(t, down).report(t), "not known to be ready")
 	r := scene(t, down, changes{"pod0": ""}).report(t)
-	if expectText(t, r, "NOT READY", "shop-brokers-0 (missing)"); !r.Clusters[0].Stale {
+	if expectText(t, r, "NOT READY", "shop-brokers-0 (missing)"); !r.Clusters[0].KafkaStatusIsStale {
 		t.Errorf("%+v", r.Clusters[0])
 	}
 	k := scene(t, down)

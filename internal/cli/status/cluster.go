@@ -17,12 +17,12 @@ import (
 
 // report builds the section of `sluice status` for one Kafka cluster. c holds the objects that were read from Kubernetes, and
 // each add method appends its findings to the result, r.
-func (c *cluster) report() Cluster {
-	r := Cluster{Namespace: c.namespace, Name: c.name, Health: c.health(), hasNoKafka: c.hasNoKafka()}
+func (c *cluster) report() ClusterReport {
+	r := ClusterReport{Namespace: c.namespace, Name: c.name, Health: c.health(), hasNoKafka: c.hasNoKafka()}
 	c.addRebalances(&r)
 	if c.Kafka != nil {
 		r.RunBy = c.runBy()
-		r.Ready, r.Stale = c.isReady(), c.isKafkaStatusStale()
+		r.Ready, r.KafkaStatusIsStale = c.isReady(), c.isKafkaStatusStale()
 		c.addPodDownCauses(&r)
 		c.addFeatures(&r)
 		c.addScaling(&r)
@@ -34,7 +34,7 @@ func (c *cluster) report() Cluster {
 	c.addTopics(&r)
 	// Owner is the operator that moves the replicas, which need not be the operator that runs the pods (runBy). With
 	// SluiceBesideStrimzi, Strimzi runs the pods, and Sluice moves the replicas.
-	if c.isOperatorDown() && c.Kafka != nil && c.Owner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
+	if c.isOperatorDown() && c.Kafka != nil && c.RebalanceOwner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
 		// Kafka finishes the reassignments in flight, but without the operator nothing starts further moves or updates the
 		// progress.
 		for _, item := range r.Moving {
@@ -97,11 +97,11 @@ func (c *cluster) topicOperator() effective.Operator {
 
 // addFeatures lists the features of Sluice that are active for the Kafka, and warns about each requested feature whose controller
 // is disabled.
-func (c *cluster) addFeatures(r *Cluster) {
+func (c *cluster) addFeatures(r *ClusterReport) {
 	if c.operator != nil && c.operator.webhooksCover(c.namespaceObject) {
 		r.Features = append(r.Features, "admission")
 	}
-	movesReplicas := r.RunBy == runBySluice || c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
+	movesReplicas := r.RunBy == runBySluice || c.RebalanceOwner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
 	for _, f := range []struct {
 		name, controller string
 		isRequested      bool
@@ -138,7 +138,7 @@ const (
 
 // addConditions turns the status conditions of the Kafka, which Strimzi or Sluice has written, into entries of r.Waiting and
 // r.Warnings. An entry that repeats another entry is marked as redundant, which hides it in the text output.
-func (c *cluster) addConditions(r *Cluster) {
+func (c *cluster) addConditions(r *ClusterReport) {
 	if apiv1.Paused(c.Kafka) {
 		item := Item{Reason: apiv1.ConditionReconciliationPaused, Message: "The Kafka is paused, so no change is applied and no replica is moved"}
 		item.Since = itemFromCondition(findCondition(c.Kafka.Status.Conditions, apiv1.ConditionReconciliationPaused)).Since
@@ -273,16 +273,16 @@ func (c *cluster) stepsForCondition(item Item) []Step {
 
 // addWarning adds a Warning condition of the Kafka to the right section of the report: a health problem goes to r.Health, a
 // blocked scale-down to r.Waiting, and anything else to r.Warnings.
-func (c *cluster) addWarning(r *Cluster, item Item) {
+func (c *cluster) addWarning(r *ClusterReport, item Item) {
 	if r.Health.mergeWarning(item) {
 		return
 	}
 	switch item.Reason {
 	case apiv1.ReasonScaleDownPreventionCheck:
-		if len(r.Moving) > 0 || c.Owner() == moves.SluiceBesideStrimzi && len(r.Waiting) > 0 {
+		if len(r.Moving) > 0 || c.RebalanceOwner() == moves.SluiceBesideStrimzi && len(r.Waiting) > 0 {
 			return // the report already describes the scale-down, in more detail
 		}
-		if c.Owner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacksController(rebalanceController) {
+		if c.RebalanceOwner() == moves.Strimzi && !c.UsesCruiseControl() && !c.lacksController(rebalanceController) {
 			c.addSteps(&item, c.stepToAnnotateKafka("To have Sluice empty the brokers:", apiv1.AnnotationSluiceRebalance+"=true", "--overwrite"))
 		}
 		r.Waiting = append(r.Waiting, item)

@@ -22,7 +22,7 @@ var finalizerExplanations = map[string]string{
 
 // addDeletions adds to the report the objects of a Kafka cluster that are being deleted and still wait for their finalizers.
 // KafkaTopics are handled by addTopics.
-func (c *cluster) addDeletions(r *Cluster) {
+func (c *cluster) addDeletions(r *ClusterReport) {
 	add := func(kind string, o metav1.Object) {
 		if o.GetDeletionTimestamp() != nil {
 			r.Waiting = append(r.Waiting, c.deletionItem(kind, o))
@@ -50,7 +50,7 @@ func (c *cluster) deletionItem(kind string, o metav1.Object) Item {
 	if len(finalizers) == 0 {
 		return item
 	}
-	item.Message += ", and waits for the " + words.Named("finalizer", finalizers, words.Few)
+	item.Message += ", and waits for the " + words.NounWithNames("finalizer", finalizers, words.DefaultListLimit)
 	// A finalizer that Sluice does not know belongs to another controller, so help the user to find that controller.
 	if i := slices.IndexFunc(finalizers, func(name string) bool { return finalizerExplanations[name] == "" }); i >= 0 {
 		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. To find its name in metadata.managedFields:", finalizers[i]),

@@ -143,7 +143,7 @@ func outline(r *Report) (lines []string) {
 		items = append(items, o.Problems...)
 	}
 	for _, c := range r.Clusters {
-		items = slices.Concat(items, c.Causes, c.Health.Problems, c.Topics.NotReady, c.Moving, c.Waiting, c.Warnings)
+		items = slices.Concat(items, c.PodDownCauses, c.Health.Problems, c.Topics.NotReady, c.Moving, c.Waiting, c.Warnings)
 	}
 	for _, item := range items {
 		lines = append(lines, item.Reason)

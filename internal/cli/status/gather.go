@@ -32,7 +32,7 @@ type input struct {
 	Options
 	operators      []*operator
 	clusters       []*cluster
-	failedRequests []Unread
+	failedRequests []FailedRequest
 
 	// foundAllOperators is true if the search for operators covered all namespaces, so that no other operator can exist.
 	// kafkasWereRead is false if the user may not list Kafkas.
@@ -95,7 +95,7 @@ func gather(ctx context.Context, api Kubernetes, opts Options) (*input, error) {
 		return nil, noSuchKafkaError(opts, kafkas.Items)
 	}
 	// Read the details of all clusters concurrently.
-	observed.AskEach(in.clusters, func(c *cluster) struct{} {
+	observed.MapConcurrently(in.clusters, func(c *cluster) struct{} {
 		c.readDetails(ctx, r)
 		return struct{}{}
 	})
@@ -110,7 +110,7 @@ func noSuchKafkaError(opts Options, kafkas []apiv1.Kafka) error {
 	}
 	hint := ""
 	if len(names) > 0 {
-		hint = "; it has " + words.List(names, words.Few)
+		hint = "; it has " + words.List(names, words.DefaultListLimit)
 	} else if opts.Namespace != "" {
 		hint = ": choose another namespace with -n, or all with -A"
 	}
@@ -203,7 +203,7 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 			names = append(names, rebalance.Name)
 		}
 	}
-	c.configMaps = observed.AskEach(names, func(name string) observed.Value[*corev1.ConfigMap] {
+	c.configMaps = observed.MapConcurrently(names, func(name string) observed.Value[*corev1.ConfigMap] {
 		return get[corev1.ConfigMap](ctx, r, Query{Resource: "configmaps", Namespace: c.namespace, Name: name})
 	})
 	if record, _ := strimziscaling.ParseRecord(c.configMapData(strimziscaling.ConfigMapName(c.name))); record.State == strimziscaling.CannotConnect {

@@ -72,7 +72,7 @@ func (c *cluster) whyNotMonitored() string {
 	case c.Kafka == nil:
 		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
 	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (Owner).
-	case c.runBy() != runBySluice && c.Owner() != moves.SluiceBesideStrimzi:
+	case c.runBy() != runBySluice && c.RebalanceOwner() != moves.SluiceBesideStrimzi:
 		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use sluice check"
 	case c.isOperatorDown():
 		return "the operator is not running"
@@ -104,7 +104,7 @@ func (c *cluster) stepsForProblem(p health.Problem) []Step {
 func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 	pool, pod := c.findBroker(p.Brokers)
 	// If Sluice moves the replicas of a cluster that Strimzi runs, users request a rebalance by annotating the Kafka.
-	canRequestRebalance := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
+	canRequestRebalance := c.RebalanceOwner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
 	switch {
 	case p.Kind == health.NoActiveController:
 		if pods := nodepool.ControllerPods(c.name, c.Pools); len(pods) > 0 {

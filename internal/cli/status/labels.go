@@ -19,7 +19,7 @@ func (c *cluster) hasNoKafka() bool { return c.Kafka == nil && c.kafkaWasRead }
 
 // addPoolsWithoutKafka adds to the report r the node pools whose cluster label matches no Kafka. No operator reconciles such a
 // node pool.
-func (c *cluster) addPoolsWithoutKafka(r *Cluster) {
+func (c *cluster) addPoolsWithoutKafka(r *ClusterReport) {
 	for _, pool := range c.Pools {
 		if c.hasNoKafka() && pool.DeletionTimestamp == nil {
 			r.Waiting = append(r.Waiting, c.mislabeledItem(apiv1.KindKafkaNodePool, pool, pool.Status.ClusterID == "" && len(pool.Status.NodeIDs) == 0))

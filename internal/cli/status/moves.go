@@ -17,7 +17,7 @@ import (
 // section Moving of the report, and an operation that is blocked or needs the user goes into the section Waiting.
 
 // addRebalances adds to the report the KafkaRebalances that have not succeeded yet, whether Sluice or Strimzi executes them.
-func (c *cluster) addRebalances(r *Cluster) {
+func (c *cluster) addRebalances(r *ClusterReport) {
 	for _, rebalance := range c.rebalances {
 		object := apiv1.KindKafkaRebalance + "/" + rebalance.Name
 		item := itemFromCondition(findCondition(rebalance.Status.Conditions, string(rebalance.State())))
@@ -103,7 +103,7 @@ func withProgress(item Item, data map[string]string) Item {
 
 // addDemotionAndLeaderBalancing adds to the report the state of broker demotions, which move all leaders off a broker, and of
 // automatic leader balancing. The operator records both in a ConfigMap.
-func (c *cluster) addDemotionAndLeaderBalancing(r *Cluster) {
+func (c *cluster) addDemotionAndLeaderBalancing(r *ClusterReport) {
 	name := leadership.ConfigMapName(c.name)
 	record, err := leadership.ParseRecord(c.configMapData(name))
 	if err != nil {
@@ -131,7 +131,7 @@ func (c *cluster) addDemotionAndLeaderBalancing(r *Cluster) {
 }
 
 func unreadableConfigMapItem(configMap string, err error) Item {
-	return Item{Reason: kafkarebalance.ReasonRecordUnreadable, Object: "ConfigMap/" + configMap, Message: err.Error(),
+	return Item{Reason: kafkarebalance.ReasonProposalUnreadable, Object: "ConfigMap/" + configMap, Message: err.Error(),
 		Next: []Step{{Advice: "Use the version of Sluice that wrote the ConfigMap. If it was edited by hand, undo that edit."}}}
 }
 

@@ -77,7 +77,7 @@ func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[st
 			down = append(down, &pods[i])
 		}
 	}
-	machines := observed.AskEach(down, func(pod *corev1.Pod) machine {
+	machines := observed.MapConcurrently(down, func(pod *corev1.Pod) machine {
 		return readMachine(ctx, r.ignoringFailures(), pod, stuckpod.PVCs(pod, pvcs))
 	})
 	for _, pod := range down {
@@ -111,7 +111,7 @@ func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, un
 	}
 	for _, podCause := range causes {
 		podCause.Pods = podNamesByCause[podCause.key]
-		podCause.Message += ". This affects " + words.Named("pod", podCause.Pods, words.Few)
+		podCause.Message += ". This affects " + words.NounWithNames("pod", podCause.Pods, words.DefaultListLimit)
 		items = append(items, podCause.Item)
 	}
 	return items, unexplained
@@ -119,12 +119,12 @@ func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, un
 
 // addPodDownCauses adds to the report why the Kafka's pods are down, and stores the pods without a known cause in
 // c.unexplainedPods.
-func (c *cluster) addPodDownCauses(r *Cluster) {
-	r.Causes, c.unexplainedPods = groupByCause(c.pods.down, c.causeOf)
+func (c *cluster) addPodDownCauses(r *ClusterReport) {
+	r.PodDownCauses, c.unexplainedPods = groupByCause(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
 	r.allDownPodsHaveACause = len(c.unexplainedPods)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
 	if c.isKafkaStatusStale() && c.isOperatorDown() && len(c.unexplainedPods)+len(missing) > 0 {
-		r.Causes = append(r.Causes, c.unexplainedPodsItem(missing))
+		r.PodDownCauses = append(r.PodDownCauses, c.unexplainedPodsItem(missing))
 	}
 }
 
@@ -160,7 +160,7 @@ func (c *cluster) unexplainedPodsItem(missing []string) Item {
 		item.Pods = append(item.Pods, pod.Name)
 		states = append(states, pod.Name)
 	}
-	item.Message = "No pod is created or replaced while the operator is down, and these pods are not ready: " + words.List(states, words.Few)
+	item.Message = "No pod is created or replaced while the operator is down, and these pods are not ready: " + words.List(states, words.DefaultListLimit)
 	return item
 }
 

@@ -51,7 +51,7 @@ type reader struct {
 	api Kubernetes
 
 	mu             sync.Mutex
-	failedRequests []Unread
+	failedRequests []FailedRequest
 }
 
 // ignoringFailures returns a reader whose failed requests are not reported to the user. It is for optional details, whose
@@ -64,7 +64,7 @@ func (r *reader) recordResult(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {
 		return true
 	}
-	u := Unread{Verb: verb, Resource: q.Resource, Namespace: q.Namespace}
+	u := FailedRequest{Verb: verb, Resource: q.Resource, Namespace: q.Namespace}
 	if !errors.Is(err, ErrForbidden) {
 		u.Error = err.Error()
 	}
@@ -105,8 +105,8 @@ func (r *reader) listNames(ctx context.Context, group, kind string, q Query) (na
 	return names, wasRead
 }
 
-func (r *reader) sortedFailures() []Unread {
-	slices.SortFunc(r.failedRequests, func(a, b Unread) int {
+func (r *reader) sortedFailures() []FailedRequest {
+	slices.SortFunc(r.failedRequests, func(a, b FailedRequest) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Verb, b.Verb), cmp.Compare(a.Error, b.Error))
 	})
 	return slices.Compact(r.failedRequests)

@@ -13,12 +13,12 @@ import (
 
 // Report is everything that `sluice status` shows. With -o json, it is printed as it is.
 type Report struct {
-	Operators []Operator `json:"operators"`
-	Clusters  []Cluster  `json:"clusters"`
+	Operators []Operator      `json:"operators"`
+	Clusters  []ClusterReport `json:"clusters"`
 	// Notes say why there is no operator or no cluster to show.
 	Notes []Item `json:"notes,omitempty"`
-	// Unread lists the requests that were forbidden or that failed.
-	Unread []Unread `json:"unread,omitempty"`
+	// FailedRequests lists the requests that were forbidden or that failed.
+	FailedRequests []FailedRequest `json:"unread,omitempty"`
 }
 
 // Operator is the status of one installation of Sluice's operator.
@@ -61,21 +61,21 @@ type Webhooks struct {
 	Test *Step `json:"test,omitempty"`
 }
 
-// Cluster is the status of a Kafka, or of the resources whose cluster label names a Kafka that was not found.
-type Cluster struct {
+// ClusterReport is the status of a Kafka, or of the resources whose cluster label names a Kafka that was not found.
+type ClusterReport struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	// RunBy is Strimzi, Sluice or Nobody; empty without a Kafka resource.
 	RunBy string `json:"runBy,omitempty"`
 	Ready bool   `json:"ready"`
-	// Stale is true if Sluice should run the Kafka, but its operator is down or its cluster controller is disabled. Ready and the
+	// KafkaStatusIsStale is true if Sluice should run the Kafka, but its operator is down or its cluster controller is disabled. Ready and the
 	// Kafka's conditions may then be outdated.
-	Stale bool `json:"stale,omitempty"`
+	KafkaStatusIsStale bool `json:"stale,omitempty"`
 	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
 	Health   Health   `json:"health"`
-	// Causes say why pods are down: because of a Kubernetes Node, a PVC or a finalizer.
-	Causes []Item `json:"causes,omitempty"`
+	// PodDownCauses say why pods are down: because of a Kubernetes Node, a PVC or a finalizer.
+	PodDownCauses []Item `json:"causes,omitempty"`
 	// Topics is nil if the KafkaTopics could not be read.
 	Topics *Topics `json:"topics,omitempty"`
 	// Moving lists the operations that are moving replicas or leaders. Waiting lists the changes that are blocked or pending.
@@ -125,7 +125,7 @@ type Item struct {
 	Percent     *int      `json:"percent,omitempty"`
 	MinutesLeft *int      `json:"minutesLeft,omitempty"`
 	// Pods are the names of the pods that are down for this reason. It is set only for items about pods that are down, such as
-	// those in Cluster.Causes.
+	// those in Cluster.PodDownCauses.
 	Pods []string `json:"pods,omitempty"`
 	Next []Step   `json:"next,omitempty"`
 
@@ -142,8 +142,8 @@ type Step struct {
 	args []string
 }
 
-// Unread describes a request to the API server that was forbidden or has failed, so that its data is missing from the report.
-type Unread struct {
+// FailedRequest describes a request to the API server that was forbidden or has failed, so that its data is missing from the report.
+type FailedRequest struct {
 	Verb     string `json:"verb"`
 	Resource string `json:"resource"`
 	// Namespace is empty if the request was cluster-wide.
@@ -153,7 +153,7 @@ type Unread struct {
 }
 
 func (in *input) report() *Report {
-	r := &Report{Operators: []Operator{}, Clusters: []Cluster{}, Unread: in.failedRequests}
+	r := &Report{Operators: []Operator{}, Clusters: []ClusterReport{}, FailedRequests: in.failedRequests}
 	for _, o := range in.operators {
 		operatorReport := o.report()
 		operatorReport.Webhooks.Test = o.stepToTestWebhooks(operatorReport.Webhooks, in.clusters)

@@ -44,7 +44,7 @@ func (r *Report) text(now time.Time) string {
 	for i := range r.Clusters {
 		p.writeCluster(&r.Clusters[i])
 	}
-	p.writeFailedRequests(r.Unread)
+	p.writeFailedRequests(r.FailedRequests)
 	return p.String()
 }
 
@@ -89,12 +89,12 @@ func (p *page) writeOperator(o *Operator) {
 		p.writeStep("", *test)
 	}
 	if len(o.WatchNamespaces) > 0 {
-		p.writeRow("Namespaces", words.List(o.WatchNamespaces, words.Few))
+		p.writeRow("Namespaces", words.List(o.WatchNamespaces, words.DefaultListLimit))
 	}
 	p.writeItems("Problem", o.Problems, maxListedItems)
 }
 
-func (p *page) writeCluster(c *Cluster) {
+func (p *page) writeCluster(c *ClusterReport) {
 	title := "Kafka " + c.Namespace + "/" + c.Name
 	switch {
 	case c.Name == "":
@@ -102,9 +102,9 @@ func (p *page) writeCluster(c *Cluster) {
 	case c.hasNoKafka:
 		title = "Resources in namespace " + c.Namespace + " with the label " + apiv1.LabelCluster + "=" + c.Name
 	case c.RunBy != runByStrimzi && c.RunBy != runBySluice:
-	case !c.Ready || len(c.Causes) > 0:
+	case !c.Ready || len(c.PodDownCauses) > 0:
 		title += ", run by " + c.RunBy + ", NOT READY"
-	case c.Stale:
+	case c.KafkaStatusIsStale:
 		title += ", run by " + c.RunBy + ", not known to be ready"
 	case slices.ContainsFunc(c.Warnings, func(w Item) bool { return w.Reason == reasonAddressShared || w.Reason == reasonAddressOutdated }):
 		title += ", run by " + c.RunBy + ", ready, but WITH WRONG ADDRESSES"
@@ -116,7 +116,7 @@ func (p *page) writeCluster(c *Cluster) {
 		// The row lists the active features, as in "Sluice does  admission, topics".
 		p.writeRow("Sluice does", strings.Join(c.Features, ", "))
 	}
-	p.writeItems("Cause", c.Causes, maxListedItems)
+	p.writeItems("Cause", c.PodDownCauses, maxListedItems)
 	p.writeHealth(c.Health, c.allDownPodsHaveACause,
 		slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
 	p.writeTopics(c.Topics)
@@ -210,7 +210,7 @@ func (p *page) writeStep(label string, step Step) {
 	}
 }
 
-func (p *page) writeFailedRequests(all []Unread) {
+func (p *page) writeFailedRequests(all []FailedRequest) {
 	if len(all) > 0 {
 		p.writeHeading("This status is incomplete")
 	}

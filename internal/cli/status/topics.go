@@ -10,7 +10,7 @@ import (
 )
 
 // addTopics counts the KafkaTopics by state, and lists those that are not ready. Failed topics come before pending topics.
-func (c *cluster) addTopics(r *Cluster) {
+func (c *cluster) addTopics(r *ClusterReport) {
 	if !c.topicsWereRead {
 		return
 	}
@@ -18,8 +18,8 @@ func (c *cluster) addTopics(r *Cluster) {
 	var pending []Item
 	// If the Kafka does not exist, its KafkaTopics are either mislabeled or belong to an external cluster, which has no Kafka
 	// resource. The operator writes a status for the topics of an external cluster. So if no topic has such a status
-	// (topicplan.HasReport), the label must be wrong.
-	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasReport)
+	// (topicplan.HasTopicStatus), the label must be wrong.
+	noneReconciled := !slices.ContainsFunc(c.topics, topicplan.HasTopicStatus)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
 		object := apiv1.KindKafkaTopic + "/" + t.Name
@@ -64,7 +64,7 @@ func (c *cluster) addTopics(r *Cluster) {
 }
 
 // addReplicasChange adds a running or waiting change of a topic's replication factor to the report. change may be nil.
-func addReplicasChange(r *Cluster, object string, change *apiv1.ReplicasChange) {
+func addReplicasChange(r *ClusterReport, object string, change *apiv1.ReplicasChange) {
 	if change == nil {
 		return
 	}
@@ -100,7 +100,7 @@ func (c *cluster) stepsForPendingTopics() []Step {
 		return nil
 	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}
-	case slices.ContainsFunc(c.topics, topicplan.HasReport):
+	case slices.ContainsFunc(c.topics, topicplan.HasTopicStatus):
 		return nil // some topics have a status, so a standalone topic operator must be managing them
 	}
 	return []Step{c.stepToAnnotateKafka("The Kafka has no topic operator. To have Sluice manage its topics:",

@@ -36,7 +36,7 @@ func (c *cluster) volumeCause(pod downPod) cause {
 	if pvc := stuckpod.AwaitedPVC(pod.Pod, c.pods.pvcs); pvc != nil {
 		return c.unboundPVCCause(pvc)
 	}
-	schedulerMessage := stuckpod.Refusal(pod.Pod)
+	schedulerMessage := stuckpod.UnschedulableMessage(pod.Pod)
 	item := Item{Reason: "VolumeNodeAffinity"}
 	// The pod's local volume is on a known Node, but the scheduler cannot put the pod there.
 	if m := pod.machine; m.pinnedPVC != nil && schedulerMessage != "" {
@@ -92,7 +92,7 @@ func (c *cluster) unboundPVCCause(pvc *corev1.PersistentVolumeClaim) cause {
 		item.Next = chooseClass
 	case known && !slices.Contains(classNames, className):
 		why = classDescription + " does not exist"
-		if similar := words.Similar(className, classNames); len(similar) > 0 {
+		if similar := words.QuotedWithinOneTypo(className, classNames); len(similar) > 0 {
 			why += " (did you mean " + similar[0] + "?)"
 		}
 		item.Next = chooseClass

@@ -68,7 +68,7 @@ var ErrStopped = errors.New("stopped before the window was over: for a faster re
 // Kafka is the part of the Kafka client that the command needs. All of its methods are read-only.
 type Kafka interface {
 	traffic.Kafka
-	traffic.StableOffsetReader
+	traffic.LastStableOffsetReader
 	DefaultConfig(ctx context.Context) (observed.Config, error)
 }
 

@@ -16,9 +16,9 @@ type Client interface {
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 }
 
-// Impatient wraps a Kafka client for `sluice top`, which polls all brokers for one traffic sample after another. The wrapper
+// SkipUnresponsiveBrokers wraps a Kafka client for `sluice top`, which polls all brokers for one traffic sample after another. The wrapper
 // skips a broker that has stopped responding, so that its timeout delays only one sample instead of every sample.
-func Impatient(c Client) Kafka { return &impatientClient{Client: c} }
+func SkipUnresponsiveBrokers(c Client) Kafka { return &impatientClient{Client: c} }
 
 type impatientClient struct {
 	Client
@@ -47,8 +47,10 @@ func (c *impatientClient) Partitions(ctx context.Context) ([]observed.Partition,
 }
 
 // Storage returns the topic configs that make brokers store records differently from how they were produced.
-func (c *impatientClient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
-	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
+func (c *impatientClient) Storage(ctx context.Context, topics []string) (map[string]observed.CompactionAndCompression, error) {
+	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.CompactionAndCompression, error) {
+		return c.Client.Storage(ctx, topics)
+	})
 }
 
 // DefaultConfig returns the cluster-wide broker config, from the first broker that answers.

@@ -68,7 +68,7 @@ func findHelpfulRebalance(a *traffic.Activity, clusterReport *Report, demoted []
 	}
 	// Try the cheapest operation first. Promoting demoted brokers, so that they lead partitions again, comes before a full
 	// rebalance: a demotion is temporary, and no replicas should be copied to make up for it.
-	for _, op := range []placement.Operation{{Mode: placement.Leaders}, {Mode: placement.PromoteBrokers, Brokers: demoted}, {Mode: placement.Full}} {
+	for _, op := range []placement.Operation{{Mode: placement.BalanceLeaders}, {Mode: placement.PromoteBrokers, Brokers: demoted}, {Mode: placement.Full}} {
 		if op.Mode == placement.PromoteBrokers && len(demoted) == 0 {
 			continue
 		}

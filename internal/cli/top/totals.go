@@ -169,7 +169,7 @@ func (t totals) addRead(read traffic.Read, row *Partition) {
 	source := t.broker(read.Broker)
 	source.Out, row.BytesOut, row.Lag = source.Out+math.Round(read.Bytes), row.BytesOut+math.Round(read.Bytes), max(row.Lag, read.Lag)
 	source.consumerTrafficMarks.add(read.Doubt)
-	source.consumerTrafficMargin += read.MaxError
+	source.consumerTrafficMargin += read.MarginOfError
 	row.Marks.add(read.Doubt)
 	if _, listed := t.groupIndexes[read.Group]; !listed {
 		t.groupIndexes[read.Group], t.Groups = len(t.Groups), append(t.Groups, Group{Group: read.Group, Members: []Member{}})

@@ -191,12 +191,12 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 // one. intro is the beginning of the message.
 func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, mean float64, intro string) (_ Verdict, helps bool) {
 	switch op := o.findHelpfulRebalanceCached(a, clusterReport, mean); op.Mode {
-	case placement.Leaders:
+	case placement.BalanceLeaders:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--leaders-only", "--dry-run"),
 			"%s. To preview a change of leaders:", intro), true
 	case placement.PromoteBrokers:
 		return newVerdict(DemotedBroker, o.Options.sluiceCommand("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
-			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:", intro, words.Brokers(op.Brokers, words.Few)), true
+			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:", intro, words.Brokers(op.Brokers, words.DefaultListLimit)), true
 	case placement.Full:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--dry-run"),
 			"%s, and a change of leaders is not enough. To preview a rebalance:", intro), true
@@ -223,7 +223,7 @@ func describeBacklogReaders(a *traffic.Activity, group string, broker int32) str
 	if len(backlogs) == 0 {
 		return ""
 	}
-	return " to " + words.Named("member", keysByTraffic(backlogs), maxNamedMembers)
+	return " to " + words.NounWithNames("member", keysByTraffic(backlogs), maxNamedMembers)
 }
 
 func (o Options) sluiceCommand(args ...string) []string {

@@ -78,8 +78,8 @@ const batchSize = 1000
 // true, each KafkaTopic is reduced to a stub with only a few fields to save memory, and is decoded again when it is validated.
 func readFile(ctx context.Context, file File, namespace string, stubTopics bool) (fileContent, error) {
 	c := newContent()
-	if file.Skipped != nil {
-		c.messages, c.readFailed = []Message{*file.Skipped}, true
+	if file.SkipMessage != nil {
+		c.messages, c.readFailed = []Message{*file.SkipMessage}, true
 		return c, nil
 	}
 	data, isWholeFile, err := file.load(maxFileSize)
@@ -87,7 +87,7 @@ func readFile(ctx context.Context, file File, namespace string, stubTopics bool)
 		c.readFailed = true
 		return c, err
 	}
-	text := textfile.Plain(data)
+	text := textfile.ToUTF8(data)
 	c.renderInput.digest = maphash.Bytes(digestSeed, text)
 	if file.Template {
 		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziTextSize)])

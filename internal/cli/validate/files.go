@@ -24,8 +24,8 @@ type File struct {
 	Relative string
 	// Open opens the file for reading.
 	Open func() (io.ReadCloser, error)
-	// Skipped explains why an entry of a folder is not read. It is nil for a file that is read.
-	Skipped *Message
+	// SkipMessage explains why an entry of a folder is not read. It is nil for a file that is read.
+	SkipMessage *Message
 
 	// Template marks a file that is neither YAML nor JSON, but from which a tool may render manifests, such as a Jinja template.
 	// It is not validated. The command only notes whether it differs from its version in --old.
@@ -34,8 +34,8 @@ type File struct {
 	// Successor is set only for an old file, which is a previous version from --old. It is the path of the file's new version, or
 	// the path that the new version would have if the file is removed. It is empty if that path is unknown.
 	Successor string
-	// OutOfScope is true for an old file whose new version, if one exists, is not among the files to check.
-	OutOfScope bool
+	// NewVersionNotChecked is true for an old file whose new version, if one exists, is not among the files to check.
+	NewVersionNotChecked bool
 }
 
 // OneFile returns a File for a path that the user named directly. It is read whatever its extension is.
@@ -62,7 +62,7 @@ func Folder(folder fs.FS, recursive bool, displayPath func(string) string, exclu
 func Templates(folder fs.FS, recursive bool, displayPath func(string) string, exclude Exclude) []File {
 	l := folderListing{folder: folder, recursive: recursive, displayPath: displayPath, exclude: exclude, collectsTemplates: true}
 	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports the same error
-	return slices.DeleteFunc(l.files, func(f File) bool { return f.Skipped != nil })
+	return slices.DeleteFunc(l.files, func(f File) bool { return f.SkipMessage != nil })
 }
 
 // folderListing collects the files of a folder.
@@ -143,7 +143,7 @@ func (l *folderListing) addLinkedFolder(name string) {
 func (l *folderListing) skip(name string, severity Severity, why error, fix string) {
 	l.files = append(l.files, File{
 		Name: l.displayPath(name), Relative: name, Open: func() (io.ReadCloser, error) { return nil, why },
-		Skipped: &Message{File: l.displayPath(name), Severity: severity, Text: fmt.Sprintf("not checked, because %v: %s", why, fix)},
+		SkipMessage: &Message{File: l.displayPath(name), Severity: severity, Text: fmt.Sprintf("not checked, because %v: %s", why, fix)},
 	})
 }
 

@@ -20,8 +20,8 @@ func listed(t *testing.T, files fs.FS, patterns ...string) (string, error) {
 	list, err := validate.Folder(files, true, func(s string) string { return "repo/" + s }, exclude)
 	var names []string
 	for _, f := range list {
-		if f.Skipped != nil {
-			f.Relative += ":" + string(f.Skipped.Severity)
+		if f.SkipMessage != nil {
+			f.Relative += ":" + string(f.SkipMessage.Severity)
 		}
 		names = append(names, f.Relative)
 	}

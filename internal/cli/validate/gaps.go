@@ -88,9 +88,9 @@ func (m *manifest) mayLackFields() bool {
 // by unknown values in the other fields.
 func (m *manifest) dropUnreliableFindings(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
-		reads := descriptionOfRule(f).Reads
-		findingPath, readsOneValue := dottedPath(f.Path.String()), reads == rule.ReadsValue
-		if !readsOneValue && (m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable && reads != rule.ReadsSection) ||
+		reads := descriptionOfRule(f).ChecksPartialManifests
+		findingPath, readsOneValue := dottedPath(f.Path.String()), reads == rule.IncludingPatches
+		if !readsOneValue && (m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable && reads != rule.ExceptPatches) ||
 			m.mayBeFilledInLater(f, findingPath) {
 			return true
 		}
@@ -110,7 +110,7 @@ func (m *manifest) mayBeFilledInLater(f rule.Finding, findingPath string) bool {
 		return false
 	}
 	// A finding without a value is about a missing field, unless it is about a field that is present but must not be set.
-	return f.Value == "" && !f.Forbidden || f.Value == "null" || f.Rule != ruleInvalidMetadata && !m.hasFieldInText(f.Path.String())
+	return f.Value == "" && !f.ShowAsForbiddenField || f.Value == "null" || f.Rule != ruleInvalidMetadata && !m.hasFieldInText(f.Path.String())
 }
 
 // mayCause reports whether finding f may be caused by the placeholder. readsOneValue is true if the finding's rule reads only the
@@ -191,7 +191,7 @@ func (m *manifest) mayShowFalseChanges() bool {
 		m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.incomplete.placeholders, inSpec)
 }
 
-// The reasons why a manifest is only partly checked. They are the keys of Report.Incomplete.
+// The reasons why a manifest is only partly checked. They are the keys of Report.PartlyCheckedByReason.
 const (
 	reasonTemplate          = "template"
 	reasonPlaceholder       = "placeholder"

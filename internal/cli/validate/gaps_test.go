@@ -11,8 +11,8 @@ import (
 
 func wantIncomplete(t *testing.T, report *validate.Report, what string, n int) {
 	t.Helper()
-	if !maps.Equal(report.Incomplete, map[string]int{what: n}) {
-		t.Errorf("incomplete are %v, want %d of %s", report.Incomplete, n, what)
+	if !maps.Equal(report.PartlyCheckedByReason, map[string]int{what: n}) {
+		t.Errorf("incomplete are %v, want %d of %s", report.PartlyCheckedByReason, n, what)
 	}
 	wantSaid(t, report, "checked only in part")
 }
@@ -39,8 +39,8 @@ func TestLiteralValuesAreNotMistakenForPlaceholders(t *testing.T) {
 	for _, name := range []string{"${secrets:ns/name:key}", "${env:NAME}", "Outer$Inner", "a-{nodeId}"} {
 		report := repository{"f.yaml": topicHead + "spec:\n  topicName: " + name + "\n"}.check(t)
 		wantProblems(t, report, "f.yaml:8 error topic-name-illegal")
-		if len(report.Incomplete) > 0 {
-			t.Errorf("%s: %v", name, report.Incomplete)
+		if len(report.PartlyCheckedByReason) > 0 {
+			t.Errorf("%s: %v", name, report.PartlyCheckedByReason)
 		}
 	}
 	volumes := "  template:\n    pod:\n      templatedVolumes:\n      - {name: creds, secret: {secretName: 'a-{nodeID}'}}\n"

@@ -90,22 +90,22 @@ func TestDataLossEstimateIsMarkedIncompleteIfACLsMayHideTopics(t *testing.T) {
 	writeOldRecords(t, cluster.ListenAddrs(), "a", "b")
 	for name, tc := range map[string]struct {
 		view    partialView
-		unknown loss.Figure
+		unknown loss.ImpactPart
 		want    string
 	}{
 		"nothing is hidden":              {partialView{}, "", "up to 2 records"},
-		"a topic is hidden":              {partialView{pattern: "b*", unlisted: []string{"b"}}, loss.TopicFigure, "may be larger (the user lacks DESCRIBE on some topics, such as b*)"},
-		"the ACLs may not be read":       {partialView{patternErr: observed.ErrAuthorization}, loss.TopicFigure, "lacks DESCRIBE on the cluster"},
-		"the request for ACLs fails":     {partialView{patternErr: errors.New("timed out")}, loss.TopicFigure, "topics may be hidden: timed out"},
-		"configs are refused":            {partialView{unreadable: "b"}, loss.TopicFigure, "could not be read, such as b"},
-		"only an empty topic is visible": {partialView{pattern: "*", unlisted: []string{"a", "b"}}, loss.AllFigures, "the loss is unknown"},
-		"no topic is visible":            {partialView{pattern: "*", unlisted: []string{"a", "b", "empty"}}, loss.AllFigures, "the loss is unknown"},
+		"a topic is hidden":              {partialView{pattern: "b*", unlisted: []string{"b"}}, loss.PartTopics, "may be larger (the user lacks DESCRIBE on some topics, such as b*)"},
+		"the ACLs may not be read":       {partialView{patternErr: observed.ErrAuthorization}, loss.PartTopics, "lacks DESCRIBE on the cluster"},
+		"the request for ACLs fails":     {partialView{patternErr: errors.New("timed out")}, loss.PartTopics, "topics may be hidden: timed out"},
+		"configs are refused":            {partialView{unreadable: "b"}, loss.PartTopics, "could not be read, such as b"},
+		"only an empty topic is visible": {partialView{pattern: "*", unlisted: []string{"a", "b"}}, loss.PartAll, "the loss is unknown"},
+		"no topic is visible":            {partialView{pattern: "*", unlisted: []string{"a", "b", "empty"}}, loss.PartAll, "the loss is unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tc.view.Admin = live.Admin
 			seen := &validate.Kafka{Admin: tc.view, Clock: live.Clock}
 			m := countedChange(t, seen, cases.Short("log.retention.hours: 168").Kafka(), cases.Short("log.retention.ms: 1000").Kafka())
-			var unknown loss.Figure
+			var unknown loss.ImpactPart
 			if len(m.Loss.Unknown) > 0 {
 				unknown = m.Loss.Unknown[0].Figure
 			}
@@ -129,7 +129,7 @@ func TestDataLossWarningReportsUnknownGroupsIfTheyCannotAllBeListed(t *testing.T
 	_, live := fakeKafka(t, 10*time.Minute, "a")
 	live.Admin = partialView{Admin: live.Admin, unlisted: []string{"__consumer_offsets"}, fenced: true}
 	f := countedChange(t, live, cases.Short("").Topic("a"), cases.Short("retention.ms: 1000").Topic("a")).Loss
-	if len(f.Unknown) != 1 || f.Unknown[0].Figure != loss.GroupFigure {
+	if len(f.Unknown) != 1 || f.Unknown[0].Figure != loss.PartGroups {
 		t.Errorf("got %+v", f)
 	}
 }

@@ -87,7 +87,7 @@ func (h *header) isMeantForStrimzi(content map[string]any) bool {
 		return true
 	case apiVersion == "":
 		return content["metadata"] != nil && slices.Contains(strimziKinds, h.Kind)
-	case strings.Contains(group, "strimzi") || len(words.Similar(group, []string{apiv1.Group})) > 0:
+	case strings.Contains(group, "strimzi") || len(words.QuotedWithinOneTypo(group, []string{apiv1.Group})) > 0:
 		return len(similarKinds(h.Kind)) > 0
 	default:
 		return !hasGroup && slices.Contains(strimziKinds, h.Kind)
@@ -114,10 +114,10 @@ func similarKinds(kind string) []string {
 	if kind = normalizeName(kind); kind == "" {
 		return nil
 	}
-	if similar := words.Similar(kind, strimziKinds); len(similar) > 0 {
+	if similar := words.QuotedWithinOneTypo(kind, strimziKinds); len(similar) > 0 {
 		return similar
 	}
-	return words.Similar("Kafka"+kind, strimziKinds[1:])
+	return words.QuotedWithinOneTypo("Kafka"+kind, strimziKinds[1:])
 }
 
 // normalizeName removes spaces and invisible characters from a name, and replaces full-width letters with their ASCII forms.

@@ -16,9 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ErrNotKnown means that the Kubernetes cluster cannot answer a request, because the kind is not installed or the user may not
+// ErrDataUnavailable means that the Kubernetes cluster cannot answer a request, because the kind is not installed or the user may not
 // read it. Validation continues without that data. Any other error from the cluster aborts the validation.
-var ErrNotKnown = errors.New("not available from the cluster")
+var ErrDataUnavailable = errors.New("not available from the cluster")
 
 // Cluster is the live Kubernetes cluster.
 type Cluster interface {
@@ -79,7 +79,7 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 			}
 		}
 		factsByCluster, err := cluster.Facts(ctx, namespace)
-		if err := live.noteIfUnavailable(err, KindFacts, "the facts of Kafka clusters", namespace); err != nil {
+		if err := live.noteIfUnavailable(err, KindConfigMap, "the facts of Kafka clusters", namespace); err != nil {
 			return live, err
 		}
 		for name, f := range factsByCluster {
@@ -89,9 +89,9 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 	return live, nil
 }
 
-// noteIfUnavailable turns ErrNotKnown into a note and returns nil. It returns any other error unchanged.
+// noteIfUnavailable turns ErrDataUnavailable into a note and returns nil. It returns any other error unchanged.
 func (l *liveContent) noteIfUnavailable(err error, kind, description, namespace string) error {
-	if errors.Is(err, ErrNotKnown) {
+	if errors.Is(err, ErrDataUnavailable) {
 		l.isComplete = l.isComplete && slices.Contains(optionalKinds, kind)
 		l.messages = append(l.messages, Message{
 			Severity: Note, Namespace: namespace,
@@ -114,7 +114,7 @@ func namespacesOf(manifests []*manifest) []string {
 	return names
 }
 
-// detectMissingCertManager sets opts.NoCertificates if cert-manager is not installed. It asks the cluster only if a Kafka
+// detectMissingCertManager sets opts.NoCertificatesReasonAndFix if cert-manager is not installed. It asks the cluster only if a Kafka
 // manifest needs certificates.
 func detectMissingCertManager(opts *rule.Options, cluster Cluster, manifests []*manifest) error {
 	needsCertificates := func(m *manifest) bool {
@@ -126,10 +126,10 @@ func detectMissingCertManager(opts *rule.Options, cluster Cluster, manifests []*
 	}
 	installed, err := cluster.HasCertManager()
 	switch {
-	case errors.Is(err, ErrNotKnown):
+	case errors.Is(err, ErrDataUnavailable):
 		return nil
 	case err == nil && !installed:
-		opts.NoCertificates = rule.NoCertManager
+		opts.NoCertificatesReasonAndFix = rule.NoCertManager
 	}
 	return err
 }

@@ -34,14 +34,14 @@ type fakeCluster struct {
 
 func (c *fakeCluster) HasCertManager() (bool, error) {
 	if c.denied == "Certificate" {
-		return false, validate.ErrNotKnown
+		return false, validate.ErrDataUnavailable
 	}
 	return !c.noCertManager, nil
 }
 
 func (c *fakeCluster) Objects(_ context.Context, kind, namespace string) ([]metav1.Object, error) {
 	if kind == c.denied {
-		return nil, validate.ErrNotKnown
+		return nil, validate.ErrDataUnavailable
 	}
 	var list []metav1.Object
 	for i, o := range c.objects {
@@ -61,7 +61,7 @@ func (c *fakeCluster) Facts(_ context.Context, namespace string) (map[string]fac
 
 func (c *fakeCluster) Exists(_ context.Context, kind, namespace, name string) (bool, error) {
 	if kind == c.denied {
-		return false, validate.ErrNotKnown
+		return false, validate.ErrDataUnavailable
 	}
 	return namespace == "shop" && slices.Contains(c.there, kind+"/"+name), nil
 }
@@ -72,12 +72,12 @@ func (c *fakeCluster) Object(_ context.Context, kind, namespace, name string) (*
 			return c.full[i], nil
 		}
 	}
-	return nil, validate.ErrNotKnown
+	return nil, validate.ErrDataUnavailable
 }
 
 func (c *fakeCluster) Schema(context.Context, string) (fields.Schema, error) {
 	if c.noCRDs {
-		return fields.Schema{}, validate.ErrNotKnown
+		return fields.Schema{}, validate.ErrDataUnavailable
 	}
 	return c.schema, nil
 }

@@ -139,7 +139,7 @@ func (t fileIndex) readAdditions(folder string, k *kustomization) []targetedFiel
 			// A patch is small, so the lower of the size limits for files is enough.
 			text, _, _ = t.files[name].load(maxNonStrimziTextSize) // readAll has already reported any error
 		}
-		for _, doc := range splitDocuments(textfile.Plain(text)) {
+		for _, doc := range splitDocuments(textfile.ToUTF8(text)) {
 			additions = append(additions, p.addedFields(doc))
 		}
 	}

@@ -86,7 +86,7 @@ func readKafka(ctx context.Context, req Request, manifests []*manifest) (*liveKa
 	}
 	// The previous versions of the manifests are known if they come from --old or from the Kubernetes cluster.
 	k.state = &rule.Live{
-		Defaults: k.cluster.Defaults, KnowsOld: req.Old != nil || req.Cluster != nil,
+		Defaults: k.cluster.Defaults, HasOldManifests: req.Old != nil || req.Cluster != nil,
 		Configs: map[string]observed.TopicConfigs{}, Partitions: map[string]int64{},
 	}
 	return k, k.fillState(), nil
@@ -105,8 +105,8 @@ func (k *liveKafka) fillState() (warnings []Message) {
 		}
 	}
 	if slices.Sort(unreadTopics); len(unreadTopics) > 0 {
-		warnings = append(warnings, kafkaNotComparedWarning("the configs of "+words.Named("topic", unreadTopics,
-			words.Few)+" were not compared with Kafka", k.cluster.Configs[unreadTopics[0]].Err()))
+		warnings = append(warnings, kafkaNotComparedWarning("the configs of "+words.NounWithNames("topic", unreadTopics,
+			words.DefaultListLimit)+" were not compared with Kafka", k.cluster.Configs[unreadTopics[0]].Err()))
 	}
 	if err := k.cluster.DefaultsErr; err != nil {
 		warnings = append(warnings, kafkaNotComparedWarning("some of the cluster's defaults could not be read", err))
@@ -126,7 +126,7 @@ func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 		seen[m.clusterName()] = true
 	}
 	delete(seen, "")
-	names := plainText(words.List(slices.Sorted(maps.Keys(seen)), words.Few))
+	names := plainText(words.List(slices.Sorted(maps.Keys(seen)), words.DefaultListLimit))
 	switch {
 	case k.Name == "" && len(seen) > 1:
 		return fmt.Errorf("the manifests belong to several clusters (%s): use --cluster to name the cluster at --bootstrap-server", names)
@@ -151,7 +151,7 @@ func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
 		if k.cluster == nil {
 			return ""
 		}
-		return k.cluster.Unchecked(ctx)
+		return k.cluster.ExplainWhyIncomplete(ctx)
 	})
 	isIncomplete := func(m *Message) bool { return m.isAboutClusterDefault() && describeUncheckedTopics() != "" }
 	var lossMessages []*Message
@@ -164,13 +164,13 @@ func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
 	if len(lossMessages) == 0 {
 		return
 	}
-	figures := slices.Repeat([]*loss.Figures{loss.NotCounted("Kafka could not be read")}, len(lossMessages))
+	figures := slices.Repeat([]*loss.Impact{loss.NotCounted("Kafka could not be read")}, len(lossMessages))
 	if k.cluster != nil {
 		figures = k.cluster.Count(ctx, k.Clock, changes)
 	}
 	for i, m := range lossMessages {
 		if m.Loss = figures[i]; isIncomplete(m) {
-			m.Loss = m.Loss.Incomplete(describeUncheckedTopics())
+			m.Loss = m.Loss.WithUncheckedTopics(describeUncheckedTopics())
 		}
 		m.addClause(m.Loss.Describe(k.Clock.Now()))
 	}

@@ -89,7 +89,7 @@ func TestShorterRetentionStillCausesAWarningIfKafkaIsUnreachable(t *testing.T) {
 	if err != nil || len(report.Messages) != 2 || report.Count(validate.Warning) != 2 {
 		t.Fatalf("got %v, %v", report, err)
 	}
-	if f := report.Messages[1].Loss; report.Messages[0].Rule != "kafka-not-compared" || f.Records != nil || f.Unknown[0].Figure != loss.AllFigures {
+	if f := report.Messages[1].Loss; report.Messages[0].Rule != "kafka-not-compared" || f.Records != nil || f.Unknown[0].Figure != loss.PartAll {
 		t.Errorf("got %v", report.Messages)
 	}
 }

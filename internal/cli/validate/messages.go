@@ -47,7 +47,7 @@ type Message struct {
 	Suggestion string `json:"suggestion,omitempty"`
 	// Loss says how many records the change would delete, which Text also states in words. It is set only for messages about
 	// deleted records, and only with --bootstrap-server.
-	Loss *loss.Figures `json:"loss,omitempty"`
+	Loss *loss.Impact `json:"loss,omitempty"`
 
 	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
 	objectLine int
@@ -132,7 +132,7 @@ func (m *manifest) message(f rule.Finding) Message {
 		File: m.file, Line: m.doc.lineOf(m.pathInDocument, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
 		Rule: f.Rule, Path: at, Text: f.Text(), Policy: f.Policy, Suggestion: f.Suggestion,
-		objectLine: m.line(), deletingChanges: f.Losses, cluster: m.clusterName(),
+		objectLine: m.line(), deletingChanges: f.RecordLosses, cluster: m.clusterName(),
 	}
 }
 

@@ -26,7 +26,7 @@ func warnAboutMissingReferences(ctx context.Context, cluster Cluster, manifests 
 			continue
 		}
 		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // relatedLookup works in memory, and never fails
-		if err := r.check(ctx, m, volumes.Objects(m.object, related)); err != nil {
+		if err := r.check(ctx, m, volumes.ReferencedObjects(m.object, related)); err != nil {
 			return r.messages, err
 		}
 	}
@@ -53,7 +53,7 @@ func (r *referenceChecker) check(ctx context.Context, m *manifest, objects []vol
 			var err error
 			exists, err = r.cluster.Exists(ctx, ref.kind, ref.namespace, ref.name)
 			switch {
-			case errors.Is(err, ErrNotKnown):
+			case errors.Is(err, ErrDataUnavailable):
 				r.messages = append(r.messages, m.note(fmt.Sprintf("cannot check whether %s %s exists: %v", ref.kind, ref.name, err)))
 				exists = true
 			case err != nil:

@@ -43,7 +43,7 @@ func (r *removalChecker) warnAboutMoves(s *objectSet, req Request) (messages []M
 			Rule: ruleMoved, Path: field.NewPath("metadata", "name"),
 			Message: fmt.Sprintf("this change moves %s from %s to %s: if the folders belong to different Argo CD Applications or Flux Kustomizations, "+
 				"the one for the old folder prunes the moved resources, which deletes records; first disable pruning for these resources in a separate change "+
-				"(see docs/guides/gitops.md)", words.List(names, words.Few), folders.from, folders.to),
+				"(see docs/guides/gitops.md)", words.List(names, words.DefaultListLimit), folders.from, folders.to),
 		}})...)
 	}
 	return messages

@@ -128,7 +128,7 @@ func noteNotCompared(old, current revision, removed *removalChecker) (notes []Me
 func changesBetween(old, current revision) (changes []changedFile) {
 	oldIndexByPath := map[string]int{}
 	for i, name := range old.paths {
-		if !old.files[i].OutOfScope {
+		if !old.files[i].NewVersionNotChecked {
 			oldIndexByPath[name] = i
 		}
 	}

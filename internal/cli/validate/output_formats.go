@@ -57,7 +57,7 @@ func (r *Report) writeJSON(w io.Writer) error {
 		Skipped    map[string]int `json:"skipped"`
 		Incomplete map[string]int `json:"incomplete,omitempty"` // partly checked manifests, by reason, such as "patch"
 		Messages   []Message      `json:"messages"`
-	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, r.Incomplete, append([]Message{}, r.Messages...)})
+	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, r.PartlyCheckedByReason, append([]Message{}, r.Messages...)})
 	if err == nil {
 		_, err = w.Write(words.EscapeJSON(encoded.Bytes()))
 	}

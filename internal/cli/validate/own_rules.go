@@ -8,15 +8,15 @@ import (
 )
 
 // OwnRules describes the rules that only `sluice validate` checks, and the admission webhooks do not. Unlike the descriptions of
-// the admission rules, these leave the fields for the affected kinds and for examples empty. A rule with rule.ReadsValue judges a
+// the admission rules, these leave the fields for the affected kinds and for examples empty. A rule with rule.IncludingPatches judges a
 // single value, so its findings also hold for patches and templates.
 func OwnRules() []rule.Description {
 	return []rule.Description{
-		{Name: ruleDuplicateKey, Reads: rule.ReadsValue, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
+		{Name: ruleDuplicateKey, ChecksPartialManifests: rule.IncludingPatches, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
 			"Remove one of the keys, or add the `---` that is missing between two objects. This is a warning."},
-		{Name: ruleKind, Reads: rule.ReadsValue, Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
+		{Name: ruleKind, ChecksPartialManifests: rule.IncludingPatches, Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
 			"For example, write `KafkaTopic` instead of `KafkaTopics`. A kind or version that may be newer than Sluice only causes a warning."},
-		{Name: ruleInvalidMetadata, Reads: rule.ReadsValue, Summary: "Kubernetes would reject the resource's name, a label or an annotation. For example, a name cannot " +
+		{Name: ruleInvalidMetadata, ChecksPartialManifests: rule.IncludingPatches, Summary: "Kubernetes would reject the resource's name, a label or an annotation. For example, a name cannot " +
 			"contain `_` or uppercase letters. If a topic needs such a name, put it in `spec.topicName`."},
 		{Name: ruleObjectTwice, Summary: "A file defines an object twice, and only the last definition is used. " +
 			"Rename or remove one of the definitions. This is a warning."},
@@ -24,7 +24,7 @@ func OwnRules() []rule.Description {
 			"non-breaking spaces, a Markdown code fence, and aliases that expand to more than 3 MiB. Correct the file, or skip it with `--exclude`."},
 		{Name: ruleTooLarge, Summary: "The file or document exceeds a size limit, so it was not checked. " +
 			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
-		{Name: ruleWrongType, Reads: rule.ReadsValue, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
+		{Name: ruleWrongType, ChecksPartialManifests: rule.IncludingPatches, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
 			"whereas an annotation value such as `false` needs quotes to be a string."},
 		{Name: ruleTopicRemoved, Summary: "The manifest of a topic is removed, renamed or dropped from a kustomization. When a tool such as Argo CD or Flux prunes the resource, the " +
 			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
@@ -37,9 +37,9 @@ func OwnRules() []rule.Description {
 			"change. This is a warning, and the check needs `--old`."},
 		{Name: ruleMoved, Summary: "The manifests of topics or of a Kafka move to another folder. If the folders belong to different Argo CD Applications or Flux Kustomizations, the old " +
 			"one prunes the resources, which deletes their records. This is a warning, and the check needs `--old`."},
-		{Name: ruleResourceRecreated, Reads: rule.ReadsValue, Summary: "An annotation makes Helm, Argo CD or Flux delete a Kafka, a node pool or a topic and create it again, " +
+		{Name: ruleResourceRecreated, ChecksPartialManifests: rule.IncludingPatches, Summary: "An annotation makes Helm, Argo CD or Flux delete a Kafka, a node pool or a topic and create it again, " +
 			"because the resource is a hook or its replacement is forced. This is a warning."},
-		{Name: ruleOneTimeAnnotation, Reads: rule.ReadsValue, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
+		{Name: ruleOneTimeAnnotation, ChecksPartialManifests: rule.IncludingPatches, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
 			"it, and a GitOps tool restores it, so the request is repeated. This is a warning."},
 		{Name: ruleNotCompared, Summary: "A changed file, such as a patch or Helm values, can affect Kafka resources in a way that the command does not evaluate. " +
 			"Render both revisions, and compare the results. This is a note, and the check needs `--old`."},

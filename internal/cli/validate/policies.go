@@ -24,7 +24,7 @@ type policyChecker struct {
 
 	mu sync.Mutex
 	// charges caches how much each topic counts against the budget of each policy.
-	charges map[*manifest]map[*policy.Policy]policy.Charge
+	charges map[*manifest]map[*policy.Policy]policy.BudgetShare
 	// totals caches, for each group of topics that are applied together, how much of each policy's budget they use.
 	totals map[budgetScope]map[*policy.Policy]*policy.Ledger
 	// refusedIfExternal are the topics that pass the policies here, but would be refused if their cluster is external.
@@ -65,7 +65,7 @@ func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Messag
 	}
 	return []Message{fileMessage(File{}, 0, Warning, rulePolicySkipped, fmt.Sprintf(
 		"some policies were not checked for the %s, whose namespace or cluster is not set: name the namespace with -n, or pass the rendered manifests",
-		words.Named("KafkaTopic", names, words.Few)))}
+		words.NounWithNames("KafkaTopic", names, words.DefaultListLimit)))}
 }
 
 // recheckPoliciesAsExternalCluster records a topic that passes the policies here, but that the admission webhook might refuse.
@@ -75,7 +75,7 @@ func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Messag
 // does not know. So the topic is validated again as external, and recorded if a policy then refuses it.
 func (p *policyChecker) recheckPoliciesAsExternalCluster(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
 	result rule.Result) {
-	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
+	if len(related.Policies) == 0 || related.LiveTopics == nil || related.Kafka != nil || related.External {
 		return
 	}
 	related.External = true
@@ -102,7 +102,7 @@ func (p *policyChecker) suggestExternalClusterFlag() []Message {
 	slices.Sort(names)
 	return []Message{fileMessage(File{}, 0, Note, "", fmt.Sprintf(
 		"the policies were checked with the defaults of the running Kafka; if the cluster is external, admission does not know these defaults "+
-			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
+			"and refuses the %s: in that case, add --external-cluster=%s", words.NounWithNames("KafkaTopic", slices.Compact(names), words.DefaultListLimit), words.Command(cmp.Or(cluster, "NAME"))))}
 }
 
 // budgetUsed implements rule.Related.BudgetUsed. It returns how much of a policy's partition budget the KafkaTopics will use once
@@ -118,7 +118,7 @@ func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string)
 		scope.fileOrFolder = file.parent
 	}
 	if p.totals == nil {
-		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
+		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.BudgetShare{}
 	}
 	if p.totals[scope] == nil {
 		fileLookup, ledgers := &relatedLookup{set: l.set, subject: &manifest{file: l.subject.file}}, map[*policy.Policy]*policy.Ledger{}
@@ -138,13 +138,13 @@ func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string)
 }
 
 // chargesOf returns how much a KafkaTopic counts against the partition budget of each policy. The caller holds p.mu.
-func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
+func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.BudgetShare {
 	if m == nil || m.object == nil || p.charges[m] != nil {
 		return p.charges[m]
 	}
-	t, charges := m.decodeFullTopic(), map[*policy.Policy]policy.Charge{}
+	t, charges := m.decodeFullTopic(), map[*policy.Policy]policy.BudgetShare{}
 	for _, topicPolicy := range p.all {
-		if charge := topicPolicy.ChargeFor(t); charge.Partitions > 0 {
+		if charge := topicPolicy.BudgetShareOf(t); charge.Partitions > 0 {
 			if m.incomplete.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
 				charge.Topic = ""
 			}

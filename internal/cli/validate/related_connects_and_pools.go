@@ -20,5 +20,5 @@ func (l *relatedLookup) Connect(_ context.Context, namespace, name string) (*api
 // other pools.
 func (l *relatedLookup) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, isComplete bool, err error) {
 	related, err := l.Cluster(ctx, kafka.Namespace, kafka.Name, kafka)
-	return related.Pools, related.AllPools, err
+	return related.Pools, related.HasAllPools, err
 }

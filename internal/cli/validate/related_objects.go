@@ -53,9 +53,9 @@ func (l *relatedLookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Rel
 	// spec.replicas of a topic in an external cluster can change only if the operator is configured to reassign replicas in that
 	// cluster. That setting is unknown here, so assume that it does.
 	external := slices.Contains(l.externalClusters, cluster)
-	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.subject)}
+	related := rule.Related{External: external, MayMoveReplicas: external, LiveTopics: l.set.kafka.stateFor(l.subject)}
 	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.subject), l.budgetUsed
-	if !external && (l.subject.old != nil || related.Live != nil) {
+	if !external && (l.subject.old != nil || related.LiveTopics != nil) {
 		if kafka := (&relatedLookup{set: l.set, subject: l.subject}).find(objectKey{apiv1.KindKafka, l.subject.namespace,
 			cluster}); kafka != nil && kafka.object != nil {
 			related.OldKafka, _ = kafka.old.(*apiv1.Kafka)
@@ -143,7 +143,7 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 	kafkaKey := objectKey{apiv1.KindKafka, l.subject.namespace, name}
 	if kafkaKey == l.subject.objectKey {
 		related := l.poolsAndFacts(kafkaKey, l.subject)
-		related.Live = l.set.kafka.stateFor(l.subject)
+		related.LiveTopics = l.set.kafka.stateFor(l.subject)
 		return related, nil
 	}
 	kafka := l.find(kafkaKey)
@@ -152,13 +152,13 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 		return rule.Related{}, nil
 	case kafka == nil || kafka.object == nil:
 		related := (&relatedLookup{set: l.set, subject: l.subject}).poolsAndFacts(kafkaKey, l.subject)
-		related.AllPools, related.SameSource = false, false
+		related.HasAllPools, related.FromSameManifests = false, false
 		return related, nil
 	}
 	// Search for the pools from the Kafka's own file, so that the same definitions are chosen as when the Kafka is validated.
 	related := (&relatedLookup{set: l.set, subject: kafka}).poolsAndFacts(kafkaKey, l.subject)
 	// Only an object from a file has a document. A Kafka from a file is expected to come with all of its pools.
-	related.SameSource = kafka.doc != nil
+	related.FromSameManifests = kafka.doc != nil
 	return related, nil
 }
 
@@ -178,13 +178,13 @@ func (l *relatedLookup) poolsAndFacts(kafka objectKey, checkedManifest *manifest
 			continue
 		}
 		related.Pools = append(related.Pools, *m.object.(*apiv1.KafkaNodePool))
-		related.SameSource = related.SameSource || m.doc != nil
+		related.FromSameManifests = related.FromSameManifests || m.doc != nil
 	}
-	related.PoolsUnclear = mayHaveMore || len(l.ambiguousKeys) > ambiguousBefore || l.mayMissPool(pools) ||
+	related.HasPoolsOfUnknownContent = mayHaveMore || len(l.ambiguousKeys) > ambiguousBefore || l.mayMissPool(pools) ||
 		checkedLookup.mayMissPool(pools)
-	related.AllPools = len(related.Pools) > 0 && !related.PoolsUnclear
+	related.HasAllPools = len(related.Pools) > 0 && !related.HasPoolsOfUnknownContent
 	if observed, ok := l.set.facts[kafka]; ok {
-		related.Observed = &observed
+		related.SluiceClusterFacts = &observed
 	}
 	return related
 }

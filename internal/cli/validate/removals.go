@@ -141,7 +141,7 @@ func (r *removalChecker) classify(old removal, file File, before, after inclusio
 	successor := r.successorOf(old.manifest, old.originalPath)
 	switch {
 	case successor == nil &&
-		(old.object == nil || file.OutOfScope || r.mayBeInPartlyReadFile(old.originalPath) || r.hasCopy(old.manifest, old.originalPath)):
+		(old.object == nil || file.NewVersionNotChecked || r.mayBeInPartlyReadFile(old.originalPath) || r.hasCopy(old.manifest, old.originalPath)):
 		r.possiblyRemoved[old.kind] = append(r.possiblyRemoved[old.kind], old.name)
 	case successor == nil:
 		r.removedManifests = append(r.removedManifests, old)
@@ -187,7 +187,7 @@ func (r *removalChecker) indexNewFiles(current revision) {
 			continue
 		}
 		r.byName[m.kindAndName()] = append(r.byName[m.kindAndName()], m)
-		if t, ok := m.object.(*apiv1.KafkaTopic); ok && effective.MayBeManaged(t) {
+		if t, ok := m.object.(*apiv1.KafkaTopic); ok && effective.IsManageableByAnyOperator(t) {
 			r.byTopic[t.EffectiveName()] = append(r.byTopic[t.EffectiveName()], m)
 		}
 	}
@@ -295,7 +295,7 @@ func (r *removalChecker) messages(s *objectSet, req Request) []Message {
 	for _, kind := range slices.Sorted(maps.Keys(r.possiblyRemoved)) {
 		messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
 			"cannot tell whether this change removes the %s: a definition may remain in a template, in a file that was not read, or in a second copy",
-			words.Named(kind, r.possiblyRemoved[kind], words.Few))})
+			words.NounWithNames(kind, r.possiblyRemoved[kind], words.DefaultListLimit))})
 	}
 	return slices.Concat(messages, r.warnAboutMoves(s, req), r.warnAboutChangedControllers())
 }

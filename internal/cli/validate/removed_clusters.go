@@ -122,7 +122,7 @@ func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 		return "the PVCs stay (deleteClaim is false)"
 	}
 	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)",
-		words.Named("KafkaNodePool", poolsLosingDisks, words.Few), cause)
+		words.NounWithNames("KafkaNodePool", poolsLosingDisks, words.DefaultListLimit), cause)
 }
 
 // warnAboutChangedControllers warns about each cluster whose controllers differ from those in the old files, because the voters
@@ -184,5 +184,5 @@ func describeControllers(counts map[string]int64) string {
 	for _, pool := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprintf("%d in pool %s", counts[pool], pool))
 	}
-	return cmp.Or(words.List(parts, words.Few), "none")
+	return cmp.Or(words.List(parts, words.DefaultListLimit), "none")
 }

@@ -21,7 +21,7 @@ const ruleTopicRemoved = "topic-removed"
 // in Kafka, and empty if the topic is safe.
 func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *objectSet, req Request) []rule.Finding {
 	// With strimzi.io/managed: "false" in lowercase, both Sluice and Strimzi leave the topic alone.
-	if !effective.MayBeManaged(t) {
+	if !effective.IsManageableByAnyOperator(t) {
 		return nil
 	}
 	related := removed.findRelated(t, s, req)
@@ -62,7 +62,7 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 	}
 	return []rule.Finding{{
 		Rule: ruleTopicRemoved, Path: field.NewPath("metadata", "name"), Value: t.Name,
-		Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.EffectiveName()}},
+		RecordLosses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.EffectiveName()}},
 		Message: fmt.Sprintf("the manifest %s: pruning the resource deletes the topic %s with all its records%s", whatHappened,
 			t.EffectiveName(), advice),
 	}}
@@ -79,5 +79,5 @@ func (r removal) findRelated(t *apiv1.KafkaTopic, s *objectSet, req Request) rul
 
 // isDeletedWithResource reports whether deleting a KafkaTopic may also delete the topic in Kafka.
 func isDeletedWithResource(t *apiv1.KafkaTopic, operator effective.Operator) bool {
-	return effective.MayBeManaged(t) && (operator == effective.Strimzi || !topicplan.OutlivesResource(t))
+	return effective.IsManageableByAnyOperator(t) && (operator == effective.Strimzi || !topicplan.OutlivesResource(t))
 }

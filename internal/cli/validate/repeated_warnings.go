@@ -33,8 +33,8 @@ func mergeEphemeralStorageWarnings(messages []Message) []Message {
 	if len(otherLocations) == 0 {
 		return messages
 	}
-	where := words.List(otherLocations, words.Few)
-	if len(otherLocations) > words.Few {
+	where := words.List(otherLocations, words.DefaultListLimit)
+	if len(otherLocations) > words.DefaultListLimit {
 		where += "; -o json lists all"
 	}
 	kept[first].addClause(fmt.Sprintf("this also applies to %s (%s)", words.Count(len(otherLocations), "other pool"), where))

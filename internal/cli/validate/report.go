@@ -27,8 +27,8 @@ type Report struct {
 	Objects []Object
 	// Skipped counts the documents that were not validated, by API version and kind, or by the reason for skipping them.
 	Skipped map[string]int
-	// Incomplete counts the manifests that could be only partly checked, by the reason, such as "template" or "patch".
-	Incomplete map[string]int
+	// PartlyCheckedByReason counts the manifests that could be only partly checked, by the reason, such as "template" or "patch".
+	PartlyCheckedByReason map[string]int
 	// Messages are sorted by file and line.
 	Messages []Message
 

@@ -67,7 +67,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report := &Report{Skipped: map[string]int{}}
 	factsInFiles := map[objectKey]facts.Cluster{}
 	for i, c := range contents {
-		if files[i].Skipped == nil && !files[i].Template {
+		if files[i].SkipMessage == nil && !files[i].Template {
 			report.Files++
 		}
 		manifests = append(manifests, c.manifests...)
@@ -78,7 +78,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		}
 	}
 	incomplete, note := noteIncomplete(contents)
-	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests),
+	report.PartlyCheckedByReason, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests),
 		noteRemovedKinds(report.Skipped), noteOversizedOldFiles(olds))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 // ErrNotInstalled means that the API server does not serve a kind in the version that Sluice reads.
 var ErrNotInstalled = errors.New("the kind is not installed")
 
-// KindFacts is the kind of the objects in which the operator publishes the "facts": the observed state of a Kafka cluster, such
+// KindConfigMap is the kind of the objects in which the operator publishes the "facts": the observed state of a Kafka cluster, such
 // as its brokers and their replicas.
-const KindFacts = "ConfigMap"
+const KindConfigMap = "ConfigMap"
 
 // Store lists the objects of the live cluster.
 type Store interface {
-	// Each calls do with the JSON of each stored object of a kind, which is a kind that Sluice validates, or KindFacts. An empty
-	// namespace selects all namespaces. It returns ErrNotKnown if the user may not list the objects, and ErrNotInstalled if the
+	// Each calls do with the JSON of each stored object of a kind, which is a kind that Sluice validates, or KindConfigMap. An empty
+	// namespace selects all namespaces. It returns ErrDataUnavailable if the user may not list the objects, and ErrNotInstalled if the
 	// cluster lacks the kind.
 	Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error
 }
@@ -74,7 +74,7 @@ func readStored(ctx context.Context, store Store, namespace string) (c fileConte
 		case errors.Is(err, ErrNotInstalled):
 			installedKinds--
 			addMessage(Note, "%s resources were not checked: the cluster does not have this kind in %s", kind, apiv1.GroupVersion)
-		case errors.Is(err, ErrNotKnown):
+		case errors.Is(err, ErrDataUnavailable):
 			deniedKinds = append(deniedKinds, kind)
 			addMessage(Error, "%s resources were not checked: %v", kind, err)
 		case err != nil:
@@ -87,14 +87,14 @@ func readStored(ctx context.Context, store Store, namespace string) (c fileConte
 	}
 	for _, kind := range optionalKinds {
 		switch err := store.Each(ctx, kind, namespace, add); {
-		case errors.Is(err, ErrNotKnown):
+		case errors.Is(err, ErrDataUnavailable):
 			addMessage(Note, "%s resources were not checked: %v", kind, err)
 		case err != nil && !errors.Is(err, ErrNotInstalled):
 			return c, nil, err
 		}
 	}
 	slices.SortStableFunc(c.manifests, func(a, b *manifest) int { return strings.Compare(a.namespace, b.namespace) })
-	if err = store.Each(ctx, KindFacts, namespace, add); errors.Is(err, ErrNotKnown) {
+	if err = store.Each(ctx, KindConfigMap, namespace, add); errors.Is(err, ErrDataUnavailable) {
 		addMessage(Note, "rules that need to know the brokers and their replicas were skipped: %v", err)
 		err = nil
 	}

@@ -26,7 +26,7 @@ type Scope struct {
 var textTemplateSuffixes = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
 
 // FindSuccessors matches the old files that were found at oldPath, which is one of OldPaths, with the new files. For each old
-// file, it sets Successor to the path that the file has, or would have, in the new version. It sets OutOfScope if the command
+// file, it sets Successor to the path that the file has, or would have, in the new version. It sets NewVersionNotChecked if the command
 // does not read that path, so that the file must not be reported as removed.
 func (s Scope) FindSuccessors(oldPath string, olds []File) {
 	isSingleFile := !isFolder(oldPath)
@@ -47,12 +47,12 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 		case folder == "":
 			// All new manifests come from the standard input. They are assumed to replace a single old file, but not necessarily
 			// a whole folder.
-			f.OutOfScope = !isSingleFile
+			f.NewVersionNotChecked = !isSingleFile
 		case isRead[absolutePath(f.Successor)]:
 		case slices.ContainsFunc(textTemplateSuffixes, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) }):
-			f.OutOfScope = true
+			f.NewVersionNotChecked = true
 		case !isSingleFile:
-			f.OutOfScope = !s.wouldRead(f.Successor)
+			f.NewVersionNotChecked = !s.wouldRead(f.Successor)
 		case len(s.Files) == 1 && len(s.OldPaths) == 1:
 			f.Successor = s.Files[0].Name
 		}

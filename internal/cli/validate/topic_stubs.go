@@ -51,7 +51,7 @@ func (m *manifest) reduceToStub(stubTopics bool, labels sharedLabels) {
 		Spec:   apiv1.KafkaTopicSpec{TopicName: t.Spec.TopicName},
 		Status: apiv1.KafkaTopicStatus{TopicName: t.Status.TopicName},
 	}
-	if !effective.MayBeManaged(t) {
+	if !effective.IsManageableByAnyOperator(t) {
 		reducedTopic.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	}
 	m.object, m.kind = reducedTopic, apiv1.KindKafkaTopic

@@ -45,7 +45,7 @@ func (m *manifest) schemaFindings(l *relatedLookup) []rule.Finding {
 
 func (u schemaCheck) findings(usesSluiceCRDs bool) []rule.Finding {
 	served := ptr.Deref(u.installedSchema, fields.Schema{})
-	found := append(fields.Check(u.object, u.old, served), fields.Violations(u.object, u.old, served, usesSluiceCRDs)...)
+	found := append(fields.FindUnknown(u.object, u.old, served), fields.FindInvalidValues(u.object, u.old, served, usesSluiceCRDs)...)
 	if u.onlyWarn {
 		rule.OnlyWarn(found)
 	}
@@ -84,7 +84,7 @@ func (m *manifest) repeatsWrongTypeFinding(f rule.Finding) bool {
 		rest, inside := strings.CutPrefix(f.Path.String(), mistake.Path.String())
 		// A finding that the field itself must not be set says something new, so it is kept.
 		return inside && mistake.Rule == ruleWrongType &&
-			(rest == "" && !f.Forbidden || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
+			(rest == "" && !f.ShowAsForbiddenField || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
 	})
 }
 
@@ -106,7 +106,7 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 		}
 		served, err := cluster.Schema(ctx, m.kind)
 		if m.schemaCheck.installedSchema = &served; err != nil {
-			if !errors.Is(err, ErrNotKnown) {
+			if !errors.Is(err, ErrDataUnavailable) {
 				return nil, err
 			}
 			m.schemaCheck.onlyWarn = true
@@ -115,7 +115,7 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 		if haveOld {
 			continue
 		}
-		if m.schemaCheck.old, err = cluster.Object(ctx, m.kind, m.namespace, m.name); err != nil && !errors.Is(err, ErrNotKnown) {
+		if m.schemaCheck.old, err = cluster.Object(ctx, m.kind, m.namespace, m.name); err != nil && !errors.Is(err, ErrDataUnavailable) {
 			return nil, err
 		}
 	}

@@ -49,7 +49,7 @@ type typeChecker struct {
 
 func (c *typeChecker) refuse(at *field.Path, v any, why string) {
 	c.found = append(c.found, rule.Finding{
-		Rule: ruleWrongType, Severity: rule.Refuse, Path: at, Value: fields.Written(v), Message: why,
+		Rule: ruleWrongType, Severity: rule.Refuse, Path: at, Value: fields.FormatValue(v), Message: why,
 	})
 }
 
@@ -213,7 +213,7 @@ func checkMetadata(object metav1.Object) []rule.Finding {
 			Rule: ruleInvalidMetadata, Severity: rule.Refuse, Path: field.NewPath(e.Field), Message: e.Detail,
 		}
 		if e.BadValue != nil && e.BadValue != "" {
-			f.Value = fields.Written(e.BadValue)
+			f.Value = fields.FormatValue(e.BadValue)
 		}
 		// For an owner of the wrong kind, Kubernetes' message contains a dump of a Go struct, so replace the message.
 		if owner, ok := e.BadValue.(metav1.OwnerReference); ok {

@@ -32,7 +32,7 @@ func Of(k *apiv1.Kafka) Listeners {
 	// external listeners, and the listeners with custom addresses or a custom certificate.
 	var leastPreferred []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
-		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
+		if k.HandedOver() && brokerconfig.IsExternalOrCustomized(spec) {
 			leastPreferred = append(leastPreferred, newListener(spec, k.Status.Listeners))
 		} else {
 			l.all = append(l.all, newListener(spec, k.Status.Listeners))
@@ -153,7 +153,7 @@ func (l Listeners) describeNames() string {
 	for _, c := range l.all {
 		names = append(names, c.Name)
 	}
-	return "it has " + words.List(names, words.Few)
+	return "it has " + words.List(names, words.DefaultListLimit)
 }
 
 // credentialsProblem returns the Problem for credentials that no listener accepts. Its message says which credentials the first

@@ -55,7 +55,7 @@ func ResolveHost(placeholder string, addresses []corev1.NodeAddress, families []
 	}
 	return slices.MinFunc(usable, func(a, b corev1.NodeAddress) int {
 		return cmp.Or(
-			trueFirst(IsServed(a.Address, families), IsServed(b.Address, families)),
+			trueFirst(MatchesIPFamilies(a.Address, families), MatchesIPFamilies(b.Address, families)),
 			cmp.Compare(slices.Index(typesByPreference, a.Type), slices.Index(typesByPreference, b.Type)),
 			trueFirst(a.Address == current, b.Address == current),
 			cmp.Compare(slices.Index(families, FamilyOf(a.Address)), slices.Index(families, FamilyOf(b.Address))),
@@ -85,9 +85,9 @@ func FamilyOf(host string) corev1.IPFamily {
 	return corev1.IPv4Protocol
 }
 
-// IsServed reports whether a Service with these IP families can be reached at a host, judging by the host's IP family. A DNS
+// MatchesIPFamilies reports whether a Service with these IP families can be reached at a host, judging by the host's IP family. A DNS
 // name can resolve to any family.
-func IsServed(host string, families []corev1.IPFamily) bool {
+func MatchesIPFamilies(host string, families []corev1.IPFamily) bool {
 	family := FamilyOf(host)
 	return family == "" || len(families) == 0 || slices.Contains(families, family)
 }

@@ -49,17 +49,17 @@ func (in Input) renderUserListener(l apiv1.KafkaListener) (listener, map[string]
 		rendered.protocol = "SSL"
 		// The listener presents the node's certificate from the cluster CA by default. A certificate from the user's
 		// cert-manager issuer takes precedence, and the listener's brokerCertChainAndKey takes precedence over both.
-		certificateFile, clientAuth := FileNode, "none"
+		certificateFile, clientAuth := NodeCertificateFile, "none"
 		if issuer, _ := IssuerOf(in.Kafka); issuer != nil {
-			certificateFile = FileListeners
+			certificateFile = ListenerCertificateFile
 		}
 		if ConfigurationOf(l).Certificate != nil {
-			certificateFile = FileOfListener(l)
+			certificateFile = ProvidedCertificateFile(l)
 		}
 		if authentication == AuthenticationTLS {
 			clientAuth = "required"
 		}
-		configs = tlsConfigs(rendered.name, certificateFile, FileClientsCA, clientAuth)
+		configs = tlsConfigs(rendered.name, certificateFile, ClientsCAFile, clientAuth)
 	}
 	if authentication == AuthenticationScram {
 		rendered.protocol = "SASL_" + rendered.protocol
@@ -76,7 +76,7 @@ func (in Input) renderUserListener(l apiv1.KafkaListener) (listener, map[string]
 func tlsConfigs(name, certificateFile, trustedCAsFile, clientAuth string) map[string]string {
 	return withListenerPrefix(name, map[string]string{
 		"ssl.client.auth":          clientAuth,
-		"ssl.engine.factory.class": EngineFactory,
+		"ssl.engine.factory.class": SSLEngineFactoryClassName,
 		"ssl.keystore.location":    TLSDir + "/" + certificateFile,
 		"ssl.keystore.type":        "PEM",
 		"ssl.truststore.location":  TLSDir + "/" + trustedCAsFile,

@@ -55,7 +55,7 @@ func TestListenerIsNotConfiguredIfItsAuthenticationIsUnsupported(t *testing.T) {
 			if open := len(brokerconfig.Listeners(in.Kafka)) == 2; open != (tc.protocol != "") {
 				t.Errorf("it is open: %v", open)
 			}
-			options := brokerconfig.Render(in).Options
+			options := brokerconfig.Render(in).Configs
 			for _, option := range []string{"listeners", "advertised.listeners", "listener.security.protocol.map"} {
 				if open := strings.Contains(options[option], "OPEN-9094"); open != (tc.protocol != "") {
 					t.Errorf("%s is %s", option, options[option])
@@ -100,7 +100,7 @@ func TestListenersGetTheConfigsForTheirTLSAndAuthentication(t *testing.T) {
 			tc.listener.Name, tc.listener.Port, tc.listener.Type = "second", 9094, apiv1.ListenerInternal
 			in.Kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{tc.listener}
 			got := map[string]string{}
-			for option, value := range brokerconfig.Render(in).Options {
+			for option, value := range brokerconfig.Render(in).Configs {
 				if rest, ok := strings.CutPrefix(option, "listener.name."); ok {
 					got[strings.TrimPrefix(rest, "first-9094.")] = value
 				}
@@ -109,7 +109,7 @@ func TestListenersGetTheConfigsForTheirTLSAndAuthentication(t *testing.T) {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			in.Node = node(1, "heads", "controller")
-			for option := range brokerconfig.Render(in).Options {
+			for option := range brokerconfig.Render(in).Configs {
 				if strings.HasPrefix(option, "listener.name.") {
 					t.Errorf("the controllers have %s", option)
 				}

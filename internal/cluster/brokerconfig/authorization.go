@@ -44,8 +44,8 @@ func DeniesAnonymous(k *apiv1.Kafka) bool {
 // Authorizes reports whether the nodes of a Kafka enforce authorization. That requires the authorization type simple, and TLS
 // on all connections between the nodes: without certificates, the nodes would be anonymous and deny each other access. stage
 // says how far the nodes are in their switch from plaintext to TLS.
-func Authorizes(k *apiv1.Kafka, stage Encryption) bool {
-	return stage >= PortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
+func Authorizes(k *apiv1.Kafka, stage EncryptionStage) bool {
+	return stage >= UsualPortsEncrypted && AuthorizationOf(k).Type == AuthorizationSimple
 }
 
 // authorizerConfigs returns the configs that enable authorization. A super user whose name contains ";" is skipped, because

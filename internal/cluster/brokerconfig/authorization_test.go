@@ -32,11 +32,11 @@ func TestNodesAndSluiceAndTheUserOperatorAreSuperUsers(t *testing.T) {
 				for _, in.Encryption = range stages {
 					in.Node = node(3, "disks", role)
 					// Before all nodes use TLS, the authorizer would deny them access.
-					applies := tc.want != "" && in.Encryption >= brokerconfig.PortsEncrypted
+					applies := tc.want != "" && in.Encryption >= brokerconfig.UsualPortsEncrypted
 					if got := brokerconfig.Authorizes(in.Kafka, in.Encryption); got != applies {
 						t.Errorf("%s: it is in effect: %v", in.Encryption, got)
 					}
-					options := brokerconfig.Render(in).Options
+					options := brokerconfig.Render(in).Configs
 					want := map[bool][2]string{true: {"org.apache.kafka.metadata.authorizer.StandardAuthorizer", tc.want}}[applies]
 					if got := [2]string{options["authorizer.class.name"], options["super.users"]}; got != want {
 						t.Errorf("%s %s: got %q, want %q", role, in.Encryption, got, want)

@@ -106,13 +106,13 @@ func onBroker(name, value string) observed.ConfigSynonym {
 	return from(observed.SourceBroker, name, value)
 }
 func onAll(name, value string) observed.ConfigSynonym {
-	return from(observed.SourceDefault, name, value)
+	return from(observed.SourceClusterWide, name, value)
 }
 func inFile(name, value string) observed.ConfigSynonym {
 	return from(observed.SourceStatic, name, value)
 }
 func inKafka(name, value string) observed.ConfigSynonym {
-	return from(observed.SourceKafka, name, value)
+	return from(observed.SourceKafkaDefault, name, value)
 }
 
 func features(level int16, elr bool) observed.Value[observed.Features] {

@@ -38,7 +38,7 @@ type clusterDefaults struct {
 // dynamically, the controller takes it from its own file (ConfigurationControlManager in Kafka).
 var configsUsedByController = map[string]bool{minInsyncReplicas: true, "unclean.leader.election.enable": true}
 
-// DiffDefault compares the brokers' config files with the dynamic cluster-wide defaults, and returns the changes to make.
+// DiffClusterWide compares the brokers' config files with the dynamic cluster-wide defaults, and returns the changes to make.
 // files are the files of all nodes, in any order. The configs in the files of controller-only nodes are ignored.
 //
 // A config is not set dynamically if every broker already has the desired value from its file.
@@ -50,22 +50,22 @@ var configsUsedByController = map[string]bool{minInsyncReplicas: true, "unclean.
 //   - A broker has read the config from its file.
 //   - A broker's configs could not be read, so it may have an old value.
 //   - The config is in configsUsedByController, and the cluster has controller-only nodes, which may have an old value.
-func DiffDefault(files []File, live LiveConfig) DefaultChange {
+func DiffClusterWide(files []File, live LiveConfig) ClusterWideChange {
 	nodeCount := len(files)
 	files = slices.DeleteFunc(slices.Clone(files), func(f File) bool { return !f.Node.Broker })
 	if len(files) == 0 {
-		return DefaultChange{}
+		return ClusterWideChange{}
 	}
 	dynamicDefaults, ok := live.Default.Get()
 	if !ok {
-		return DefaultChange{Unobserved: fmt.Errorf("the cluster-wide default options could not be read: %w", live.Default.Err())}
+		return ClusterWideChange{ObserveErr: fmt.Errorf("the cluster-wide default options could not be read: %w", live.Default.Err())}
 	}
 	d := clusterDefaults{live: live, dynamicDefaults: dynamicDefaults, hasControllerOnlyNodes: len(files) < nodeCount}
 	names := []iter.Seq[string]{maps.Keys(dynamicDefaults)}
 	d.file = slices.MinFunc(files, func(a, b File) int {
 		return cmp.Or(compareVersions(a.Version, b.Version), cmp.Compare(a.Node.ID, b.Node.ID))
 	})
-	names = append(names, maps.Keys(d.file.Options))
+	names = append(names, maps.Keys(d.file.Configs))
 	for _, f := range files {
 		if config, ok := live.Brokers[f.Node.ID].Get(); ok {
 			d.brokers = append(d.brokers, config)
@@ -74,14 +74,14 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 			d.hasUnobservedBroker = true
 		}
 	}
-	var c DefaultChange
+	var c ClusterWideChange
 	for _, name := range sortedUnion(names...) {
 		op, mustWait := d.opForConfig(name)
 		switch {
 		case mustWait:
 			c.Held = append(c.Held, name)
 		case op != nil:
-			c.Options = append(c.Options, *op)
+			c.Ops = append(c.Ops, *op)
 		}
 	}
 	return c
@@ -93,7 +93,7 @@ func DiffDefault(files []File, live LiveConfig) DefaultChange {
 func (d clusterDefaults) opForConfig(name string) (_ *Op, mustWait bool) {
 	mode, definition := d.file.updateModeOf(name)
 	entry, overridden := d.dynamicDefaults[name]
-	override, ok := entry.Synonym(name, observed.SourceDefault)
+	override, ok := entry.Synonym(name, observed.SourceClusterWide)
 	if !ok {
 		override = entry.Value
 	}
@@ -116,7 +116,7 @@ func (d clusterDefaults) opForConfig(name string) (_ *Op, mustWait bool) {
 // config should end up with.
 func (d clusterDefaults) opIgnoringResizeLimits(name string, definition configdef.Option,
 	overridden bool, override string) (_ *Op, target string) {
-	if desired, ok := d.file.Options[name]; ok {
+	if desired, ok := d.file.Configs[name]; ok {
 		return d.opForConfiguredValue(name, definition, overridden, override, desired), desired
 	}
 	target, _ = d.file.defaultValue(name)
@@ -170,17 +170,17 @@ func (d clusterDefaults) opForRemovedMinISR(definition configdef.Option, overrid
 	return &Op{Name: minInsyncReplicas, Value: target, Reason: reasonMinISR}
 }
 
-// DefaultChange lists the changes to the cluster-wide defaults. They are sent in a single Admin API request, for the broker
+// ClusterWideChange lists the changes to the cluster-wide defaults. They are sent in a single Admin API request, for the broker
 // resource with the empty name, which stands for all brokers.
-type DefaultChange struct {
-	// Options lists the operations, sorted by config name.
-	Options []Op
+type ClusterWideChange struct {
+	// Ops lists the operations, sorted by config name.
+	Ops []Op
 	// Held names the thread pool configs whose change must wait, because the pool sizes differ so much between brokers that
 	// no new size is between half and double the size on every broker. The sizes agree again once all brokers have restarted
 	// with their current files.
 	Held []string
-	// Unobserved is the reason why the cluster could not be observed, or nil.
-	Unobserved error
+	// ObserveErr is the reason why the cluster could not be observed, or nil.
+	ObserveErr error
 }
 
 // compareVersions compares two Kafka versions. Invalid versions are compared as strings.

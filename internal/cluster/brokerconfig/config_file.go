@@ -34,11 +34,11 @@ type Input struct {
 	// Advertised maps a listener's port to the address that the node advertises for that listener. The default is the DNS
 	// name of the node's pod.
 	Advertised map[int64]apiv1.ListenerAddress
-	// EmptiedDirs lists the node's log directories that must get no new replicas, because their replicas are being moved to
+	// DirsToEmpty lists the node's log directories that must get no new replicas, because their replicas are being moved to
 	// the other directories.
-	EmptiedDirs []string
+	DirsToEmpty []string
 	// Encryption is the stage that the node has reached in the switch to TLS between the nodes.
-	Encryption Encryption
+	Encryption EncryptionStage
 }
 
 // File is the config file of one node.
@@ -55,8 +55,8 @@ type File struct {
 	//   - A cordon that is only in the file does not reliably keep new replicas away (see observed.Cluster.Cordoned).
 	//   - A broker does not start if its file cordons a path that has been removed from log.dirs.
 	Cordon string
-	// Options has the configs by name, with their values in Kafka's format.
-	Options map[string]string
+	// Configs has the configs by name, with their values in Kafka's format.
+	Configs map[string]string
 	// Refused are the keys of spec.kafka.config that are not in Options, sorted.
 	Refused []Refused
 }
@@ -72,14 +72,14 @@ type Refused struct {
 // Render returns the config file of a node. The file has the user's configs, and the configs that make the node a member of
 // its cluster. Kafka's defaults apply to everything else.
 func Render(in Input) File {
-	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Options: map[string]string{}}
+	f := File{Node: in.Node, Version: in.Version, Cordon: desiredCordon(in), Configs: map[string]string{}}
 	f.addUserConfigs(in)
-	maps.Copy(f.Options, identityConfigs(in))
-	maps.Copy(f.Options, listenerConfigs(in))
-	maps.Copy(f.Options, authorizerConfigs(in))
-	maps.Copy(f.Options, logDirConfigs(in))
+	maps.Copy(f.Configs, identityConfigs(in))
+	maps.Copy(f.Configs, listenerConfigs(in))
+	maps.Copy(f.Configs, authorizerConfigs(in))
+	maps.Copy(f.Configs, logDirConfigs(in))
 	if f.Cordon == cordonAll && CanCordon(in.Version) {
-		f.Options[CordonedLogDirs] = cordonAll
+		f.Configs[CordonedLogDirs] = cordonAll
 	}
 	return f
 }
@@ -88,12 +88,12 @@ func Render(in Input) File {
 // without whitespace wins, or else the first key in sorted order.
 func (f *File) addUserConfigs(in Input) {
 	spec := in.Kafka.Spec.Kafka
-	owned := OwnedIn(in.Kafka)
+	owned := ReservedConfigsOf(in.Kafka)
 	for _, key := range slices.Sorted(maps.Keys(spec.Config)) {
 		// key is the config's name as the user wrote it, and name is key without surrounding whitespace.
-		name := OptionName(key)
+		name := TrimConfigName(key)
 		value, err := configdef.RenderValue(spec.Config[key].Raw)
-		prefix := owned.Prefix(key)
+		prefix := owned.MatchingPrefix(key)
 		switch {
 		case prefix == CordonedLogDirs:
 			f.refuse(key, "the operator sets it on brokers that are being removed: remove it")
@@ -106,8 +106,8 @@ func (f *File) addUserConfigs(in Input) {
 		default:
 			// kafkaName differs from name only for a per-listener config whose listener was renamed in the spec.
 			kafkaName := in.withKafkaListenerName(name)
-			if _, isDuplicate := f.Options[kafkaName]; !isDuplicate || key == name {
-				f.Options[kafkaName] = value
+			if _, isDuplicate := f.Configs[kafkaName]; !isDuplicate || key == name {
+				f.Configs[kafkaName] = value
 			}
 		}
 	}

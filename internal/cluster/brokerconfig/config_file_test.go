@@ -50,7 +50,7 @@ func TestRenderedConfigFilesMatchTheGoldenFiles(t *testing.T) {
 			in.Node, in.Encryption = node(1, "heads", "controller"), brokerconfig.Encrypted
 		},
 		"being-encrypted": func(in *brokerconfig.Input) {
-			in.Node, in.Encryption = node(1, "heads", "both"), brokerconfig.TemporaryUsed
+			in.Node, in.Encryption = node(1, "heads", "both"), brokerconfig.ConnectsToTemporaryPorts
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -106,12 +106,12 @@ func TestReservedAndInvalidConfigsAreLeftOutOfTheFile(t *testing.T) {
 		"min.insync.replicas": "2", "broker.session.timeout.ms": "9000", plain + "max.connections": "5", "node.id": "3",
 		"log.dirs": "/var/lib/kafka/data/kafka-log3",
 	} {
-		if f.Options[name] != want {
-			t.Errorf("%s is %q, want %q", name, f.Options[name], want)
+		if f.Configs[name] != want {
+			t.Errorf("%s is %q, want %q", name, f.Configs[name], want)
 		}
 	}
 	for _, name := range []string{"cordoned.log.dirs", "Listeners", "num.partitions", ""} {
-		if v, there := f.Options[name]; there {
+		if v, there := f.Configs[name]; there {
 			t.Errorf("%q is rendered, as %q", name, v)
 		}
 	}
@@ -122,13 +122,13 @@ func TestUsersCannotSetConfigsThatTheOperatorRenders(t *testing.T) {
 	t.Parallel()
 	in := input()
 	secure(&in)
-	in.Node, in.Cordoned, in.Encryption = node(3, "mixed", "both"), true, brokerconfig.PortsUsed
-	options := brokerconfig.Render(in).Options
+	in.Node, in.Cordoned, in.Encryption = node(3, "mixed", "both"), true, brokerconfig.ConnectsToUsualPorts
+	options := brokerconfig.Render(in).Configs
 	if len(options) < 60 {
 		t.Fatalf("only %d options: %v", len(options), options)
 	}
 	for name := range options {
-		if brokerconfig.OwnedIn(in.Kafka).Prefix(name) == "" {
+		if brokerconfig.ReservedConfigsOf(in.Kafka).MatchingPrefix(name) == "" {
 			t.Errorf("%s is rendered, and yet the user's", name)
 		}
 	}
@@ -140,8 +140,8 @@ func TestUsersMayConfigureTheCruiseControlMetricsReporter(t *testing.T) {
 		in := input(name, `"x"`)
 		in.Kafka.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"}
 		f := brokerconfig.Render(in)
-		if f.Options[name] != "x" || len(f.Refused) > 0 {
-			t.Errorf("%s is %q, refused: %v", name, f.Options[name], f.Refused)
+		if f.Configs[name] != "x" || len(f.Refused) > 0 {
+			t.Errorf("%s is %q, refused: %v", name, f.Configs[name], f.Refused)
 		}
 		if f.Hash() == file().Hash() {
 			t.Errorf("%s causes no restart, but the reporter reads it only once", name)
@@ -152,8 +152,8 @@ func TestUsersMayConfigureTheCruiseControlMetricsReporter(t *testing.T) {
 func TestWhitespaceAroundConfigKeysIsTrimmed(t *testing.T) {
 	t.Parallel()
 	f := file(" num.partitions", "1", "num.partitions", "2", "num.partitions ", "3", "\tmin.insync.replicas\n", "2")
-	if f.Options["num.partitions"] != "2" || f.Options["min.insync.replicas"] != "2" {
-		t.Errorf("got %v", f.Options)
+	if f.Configs["num.partitions"] != "2" || f.Configs["min.insync.replicas"] != "2" {
+		t.Errorf("got %v", f.Configs)
 	}
 }
 
@@ -167,7 +167,7 @@ func TestExistingNodeKeepsItsMetadataLogOnTheSameVolume(t *testing.T) {
 		n.MetadataVolume = was
 		in := input()
 		in.Pool, in.Node = storage, n
-		if got := brokerconfig.MetadataVolume(brokerconfig.Render(in).Options); got != want {
+		if got := brokerconfig.MetadataVolume(brokerconfig.Render(in).Configs); got != want {
 			t.Errorf("it was on %q and is on %q, want %q", was, got, want)
 		}
 	}
@@ -229,7 +229,7 @@ func TestConfigFileHashChangesOnlyForConfigsThatNeedARestart(t *testing.T) {
 	}
 	second := input()
 	second.Kafka.Spec.Kafka.Listeners = append(second.Kafka.Spec.Kafka.Listeners, apiv1.KafkaListener{Name: "second", Port: 9093, Type: "internal"})
-	stage := func(e brokerconfig.Encryption) brokerconfig.File {
+	stage := func(e brokerconfig.EncryptionStage) brokerconfig.File {
 		in := input()
 		in.Encryption = e
 		return brokerconfig.Render(in)
@@ -259,7 +259,7 @@ func TestConfigFileHashChangesOnlyForConfigsThatNeedARestart(t *testing.T) {
 		"a placeholder is resolved at the start":       {a: file("log.retention.ms", "${env:A}"), b: file("log.retention.ms", "${env:B}"), restart: true},
 		"the cordon":                                   {a: file(), b: cordoned()},
 		"a listener comes":                             {a: file(), b: brokerconfig.Render(second), restart: true},
-		"the next stage of the encryption":             {a: stage(brokerconfig.TemporaryOpened), b: stage(brokerconfig.TemporaryUsed), restart: true},
+		"the next stage of the encryption":             {a: stage(brokerconfig.TemporaryPortsOpen), b: stage(brokerconfig.ConnectsToTemporaryPorts), restart: true},
 		"the authorization":                            {a: stage(brokerconfig.Encrypted), b: authorized(""), restart: true},
 		"a super user":                                 {a: authorized(""), b: authorized(`"admin"`), restart: true},
 		"Kafka is upgraded, which its image tells":     {a: file("num.partitions", "3"), b: brokerconfig.Render(upgraded)},

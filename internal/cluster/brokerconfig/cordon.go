@@ -23,8 +23,8 @@ type CordonState string
 
 // States of a cordon.
 const (
-	// CordonConverged means that cordoned.log.dirs has the desired value.
-	CordonConverged CordonState = "Converged"
+	// CordonUpToDate means that cordoned.log.dirs has the desired value.
+	CordonUpToDate CordonState = "Converged"
 	// CordonChange means that cordoned.log.dirs must be changed.
 	CordonChange CordonState = "Change"
 	// CordonUnsupported means that a cordon is desired, but this version of Kafka does not support cordons.
@@ -41,7 +41,7 @@ const (
 // c.CordonReason and c.Cordon accordingly.
 func (c *BrokerChange) diffCordon(f File, config observed.Config, features observed.Value[observed.Features]) {
 	if !CanCordon(f.Version) {
-		c.CordonState = CordonConverged
+		c.CordonState = CordonUpToDate
 		if f.Cordon != "" {
 			c.CordonState = CordonUnsupported
 			c.CordonReason = fmt.Sprintf("Kafka %s cannot cordon brokers: that needs version 4.3 or later", f.Version)
@@ -52,7 +52,7 @@ func (c *BrokerChange) diffCordon(f File, config observed.Config, features obser
 	finalized, ok := features.Get()
 	switch {
 	case op == nil && f.Cordon == "":
-		c.CordonState = CordonConverged
+		c.CordonState = CordonUpToDate
 	case !ok:
 		c.CordonState = CordonUnobserved
 		c.CordonReason = fmt.Sprintf("the cluster's metadata version could not be read: %v", features.Err())
@@ -61,7 +61,7 @@ func (c *BrokerChange) diffCordon(f File, config observed.Config, features obser
 		c.CordonState = CordonAwaitsMetadataVersion
 		c.CordonReason = fmt.Sprintf("brokers can be cordoned from metadata version 4.3-IV0 on: the cluster is at %s", finalized.MetadataVersion)
 	case op == nil:
-		c.CordonState = CordonConverged
+		c.CordonState = CordonUpToDate
 	default:
 		c.CordonState, c.CordonReason, c.Cordon = CordonChange, op.Reason, []Op{*op}
 	}
@@ -108,7 +108,7 @@ func desiredCordon(in Input) string {
 	var dirsToEmpty []string
 	volumes := Volumes(in.Pool, in.Node)
 	for _, v := range volumes {
-		if slices.Contains(in.EmptiedDirs, v.LogDir) {
+		if slices.Contains(in.DirsToEmpty, v.LogDir) {
 			dirsToEmpty = append(dirsToEmpty, v.LogDir)
 		}
 	}

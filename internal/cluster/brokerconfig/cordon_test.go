@@ -31,10 +31,10 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			file: cordoned(), entry: synonyms{none}, want: op(set(option, "*")), state: brokerconfig.CordonChange,
 		},
 		"desired and set": {
-			file: cordoned(), entry: synonyms{onBroker(option, "*"), none}, state: brokerconfig.CordonConverged,
+			file: cordoned(), entry: synonyms{onBroker(option, "*"), none}, state: brokerconfig.CordonUpToDate,
 		},
 		"desired and read from the file": {
-			file: cordoned(), entry: synonyms{inFile(option, "*"), none}, state: brokerconfig.CordonConverged,
+			file: cordoned(), entry: synonyms{inFile(option, "*"), none}, state: brokerconfig.CordonUpToDate,
 		},
 		"desired, and one directory is cordoned": {
 			file: cordoned(), entry: synonyms{onBroker(option, "/a"), none}, want: op(set(option, "*")), state: brokerconfig.CordonChange,
@@ -46,10 +46,10 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			file: file(), entry: synonyms{onBroker(option, "*"), none}, want: op(del(option)), state: brokerconfig.CordonChange,
 		},
 		"not set and not desired": {
-			file: file(), entry: synonyms{none}, state: brokerconfig.CordonConverged,
+			file: file(), entry: synonyms{none}, state: brokerconfig.CordonUpToDate,
 		},
 		"a broker that reports no such option": {
-			file: file(), state: brokerconfig.CordonConverged,
+			file: file(), state: brokerconfig.CordonUpToDate,
 		},
 		"not desired and read from the file": {
 			file: file(), entry: synonyms{inFile(option, "*"), none}, want: op(set(option, "")), state: brokerconfig.CordonChange,
@@ -58,7 +58,7 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			file: file(), entry: synonyms{onBroker(option, "*"), inFile(option, "*"), none}, want: op(set(option, "")), state: brokerconfig.CordonChange,
 		},
 		"an empty override of the file is what there can be": {
-			file: file(), entry: synonyms{onBroker(option, ""), inFile(option, "*"), none}, state: brokerconfig.CordonConverged,
+			file: file(), entry: synonyms{onBroker(option, ""), inFile(option, "*"), none}, state: brokerconfig.CordonUpToDate,
 		},
 		"an empty override goes after the restart": {
 			file: file(), entry: synonyms{onBroker(option, ""), none}, want: op(del(option)), state: brokerconfig.CordonChange,
@@ -73,7 +73,7 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			file: emptied, entry: synonyms{none}, want: op(set(option, "/a")), state: brokerconfig.CordonChange,
 		},
 		"a directory that is set": {
-			file: emptied, entry: synonyms{onBroker(option, "/a"), none}, state: brokerconfig.CordonConverged,
+			file: emptied, entry: synonyms{onBroker(option, "/a"), none}, state: brokerconfig.CordonUpToDate,
 		},
 		"a directory, and all are cordoned": {
 			file: emptied, entry: synonyms{onBroker(option, "*"), inFile(option, "*"), none}, want: op(set(option, "/a")), state: brokerconfig.CordonChange,
@@ -88,7 +88,7 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			file: file(), entry: synonyms{inFile(option, "*"), none}, features: ptr.To(features(29, true)), state: brokerconfig.CordonAwaitsMetadataVersion,
 		},
 		"nothing to do below the metadata version": {
-			file: file(), entry: synonyms{none}, features: ptr.To(features(29, true)), state: brokerconfig.CordonConverged,
+			file: file(), entry: synonyms{none}, features: ptr.To(features(29, true)), state: brokerconfig.CordonUpToDate,
 		},
 		"the metadata version was not observed": {
 			file: cordoned(), entry: synonyms{none}, features: ptr.To(observed.Unknown[observed.Features](errAway)), state: brokerconfig.CordonUnobserved,
@@ -104,7 +104,7 @@ func TestBrokerIsCordonedAndUncordonedThroughADynamicConfig(t *testing.T) {
 			if diff := cmp.Diff(tc.want, plainOps(t, got.Cordon)); diff != "" || got.CordonState != tc.state || len(got.Options) > 0 {
 				t.Errorf("%+v, want %s (-want +got):\n%s", got, tc.state, diff)
 			}
-			if said := got.CordonReason != ""; said != (tc.state != brokerconfig.CordonConverged) {
+			if said := got.CordonReason != ""; said != (tc.state != brokerconfig.CordonUpToDate) {
 				t.Errorf("%s for the reason %q", got.CordonState, got.CordonReason)
 			}
 		})
@@ -120,7 +120,7 @@ func TestCordoningABrokerIsReportedAsUnsupportedOnOlderKafkaVersions(t *testing.
 		t.Errorf("%+v", got)
 	}
 	in.Cordoned = false
-	if got := brokerconfig.DiffBroker(brokerconfig.Render(in), observe(observed.Config{})); got.CordonState != brokerconfig.CordonConverged {
+	if got := brokerconfig.DiffBroker(brokerconfig.Render(in), observe(observed.Config{})); got.CordonState != brokerconfig.CordonUpToDate {
 		t.Errorf("%+v", got)
 	}
 }
@@ -145,8 +145,8 @@ func TestBrokerWhoseConfigsCannotBeReadGetsNoConfigChanges(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
-	got := brokerconfig.DiffDefault([]brokerconfig.File{file("log.retention.ms", "1")}, brokerconfig.LiveConfig{Default: observed.Unknown[observed.Config](errAway)})
-	if got.Unobserved == nil || got.Options != nil {
+	got := brokerconfig.DiffClusterWide([]brokerconfig.File{file("log.retention.ms", "1")}, brokerconfig.LiveConfig{Default: observed.Unknown[observed.Config](errAway)})
+	if got.ObserveErr == nil || got.Ops != nil {
 		t.Errorf("%+v", got)
 	}
 }
@@ -157,10 +157,10 @@ func TestControllerOnlyNodeGetsNoDynamicConfigChanges(t *testing.T) {
 	in.Node, in.Cordoned = node(1, "heads", "controller"), true
 	f := brokerconfig.Render(in)
 	got := brokerconfig.DiffBroker(f, brokerconfig.LiveConfig{})
-	if diff := cmp.Diff(brokerconfig.BrokerChange{CordonState: brokerconfig.CordonConverged}, got); diff != "" {
+	if diff := cmp.Diff(brokerconfig.BrokerChange{CordonState: brokerconfig.CordonUpToDate}, got); diff != "" {
 		t.Error(diff)
 	}
-	if got := brokerconfig.DiffDefault([]brokerconfig.File{f}, observe(observed.Config{})); !cmp.Equal(got, brokerconfig.DefaultChange{}, cmpopts.EquateErrors()) {
+	if got := brokerconfig.DiffClusterWide([]brokerconfig.File{f}, observe(observed.Config{})); !cmp.Equal(got, brokerconfig.ClusterWideChange{}, cmpopts.EquateErrors()) {
 		t.Errorf("%+v", got)
 	}
 }

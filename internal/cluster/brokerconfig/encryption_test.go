@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-var stages = []brokerconfig.Encryption{
-	brokerconfig.Plain, brokerconfig.TemporaryOpened, brokerconfig.TemporaryUsed,
-	brokerconfig.PortsEncrypted, brokerconfig.PortsUsed, brokerconfig.Encrypted,
+var stages = []brokerconfig.EncryptionStage{
+	brokerconfig.Plain, brokerconfig.TemporaryPortsOpen, brokerconfig.ConnectsToTemporaryPorts,
+	brokerconfig.UsualPortsEncrypted, brokerconfig.ConnectsToUsualPorts, brokerconfig.Encrypted,
 }
 
 // server simulates a Kafka node that runs with the configs in its file.
@@ -132,7 +132,7 @@ func (s server) reach(to server) error {
 }
 
 // start renders and reads the files of nodes with these roles, at alternating stages.
-func start(roles []string, at ...brokerconfig.Encryption) []server {
+func start(roles []string, at ...brokerconfig.EncryptionStage) []server {
 	in := input()
 	in.Kafka.Spec.Kafka.Authorization = raw(`{"type":"simple"}`)
 	in.Controllers = nil
@@ -183,7 +183,7 @@ func TestNodesCanConnectIfTheyAreOneTLSMigrationStageApart(t *testing.T) {
 			if i == 0 {
 				continue
 			}
-			for _, pair := range [][]brokerconfig.Encryption{{stages[i-1], stage}, {stage, stages[i-1]}} {
+			for _, pair := range [][]brokerconfig.EncryptionStage{{stages[i-1], stage}, {stage, stages[i-1]}} {
 				if err := problems(start(roles, pair...)); err != nil {
 					t.Errorf("%s, %s: %v", pair, name, err)
 				}

@@ -27,7 +27,7 @@ func FuzzRender(f *testing.F) {
 		f.Add(seed[0], []byte(seed[1]), false)
 		f.Add(seed[0], []byte(seed[1]), true)
 	}
-	bare := file().Options
+	bare := file().Configs
 	f.Fuzz(func(t *testing.T, key string, raw []byte, cordoned bool) {
 		if !utf8.ValidString(key) {
 			t.Skip("Kubernetes keeps no such text")
@@ -37,14 +37,14 @@ func FuzzRender(f *testing.F) {
 		in.Kafka.Spec.Kafka.Config[key] = apiextensionsv1.JSON{Raw: raw}
 		rendered := brokerconfig.Render(in)
 		for name, want := range bare {
-			if got := rendered.Options[name]; got != want {
+			if got := rendered.Configs[name]; got != want {
 				t.Errorf("%s is %q, want %q", name, got, want)
 			}
 		}
-		if got := rendered.Options[brokerconfig.CordonedLogDirs]; (got == "*") != cordoned || (got != "") != cordoned {
+		if got := rendered.Configs[brokerconfig.CordonedLogDirs]; (got == "*") != cordoned || (got != "") != cordoned {
 			t.Errorf("the cordon is %q", got)
 		}
-		users := len(rendered.Options) - len(bare)
+		users := len(rendered.Configs) - len(bare)
 		if cordoned {
 			users--
 		}
@@ -56,10 +56,10 @@ func FuzzRender(f *testing.F) {
 			t.Error("it differs the second time")
 		}
 		read, err := properties(text)
-		if err != nil || !maps.Equal(read, rendered.Options) {
-			t.Errorf("%v: read as %q, want %q, from:\n%s", err, read, rendered.Options, text)
+		if err != nil || !maps.Equal(read, rendered.Configs) {
+			t.Errorf("%v: read as %q, want %q, from:\n%s", err, read, rendered.Configs, text)
 		}
-		if read := brokerconfig.ParseContent(text); !maps.Equal(read, rendered.Options) {
+		if read := brokerconfig.ParseContent(text); !maps.Equal(read, rendered.Configs) {
 			t.Errorf("the operator reads it as %q", read)
 		}
 		converged(t, rendered)
@@ -69,7 +69,7 @@ func FuzzRender(f *testing.F) {
 // converged starts a simulated broker with the file, and checks that it needs no changes.
 func converged(t *testing.T, f brokerconfig.File) {
 	t.Helper()
-	c := &cluster{brokers: map[int32]*process{3: {file: f.Options, own: map[string]string{}}}, all: map[string]string{}, level: 30}
+	c := &cluster{brokers: map[int32]*process{3: {file: f.Configs, own: map[string]string{}}}, all: map[string]string{}, level: 30}
 	if _, held, err := c.converge(map[int32]brokerconfig.File{3: f}); err != nil || len(held) > 0 {
 		t.Errorf("%v, %v", held, err)
 	}

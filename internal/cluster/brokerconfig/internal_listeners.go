@@ -42,28 +42,28 @@ type listener struct {
 
 // controlPlaneListeners returns the listeners that controllers open at this stage of the switch to TLS. Nodes connect to the
 // first of them.
-func (e Encryption) controlPlaneListeners() []listener {
+func (e EncryptionStage) controlPlaneListeners() []listener {
 	return e.internalListeners("CONTROLPLANE", ControlPlanePort, TemporaryControlPlanePort)
 }
 
 // replicationListeners returns the listeners that brokers open for each other at this stage. Brokers connect to the first of
 // them.
-func (e Encryption) replicationListeners() []listener {
+func (e EncryptionStage) replicationListeners() []listener {
 	return e.internalListeners("REPLICATION", ReplicationPort, TemporaryReplicationPort)
 }
 
 // internalListeners returns the listeners between nodes that are open at this stage of encryption. While a running cluster is
 // switched to TLS, a temporary TLS listener is open beside the usual one. The listener that nodes connect to comes first.
-func (e Encryption) internalListeners(name string, usualPort, temporaryPort int64) []listener {
+func (e EncryptionStage) internalListeners(name string, usualPort, temporaryPort int64) []listener {
 	usual := listener{fmt.Sprintf("%s-%d", name, usualPort), usualPort, "PLAINTEXT"}
 	temporary := listener{fmt.Sprintf("%s-%d", name, temporaryPort), temporaryPort, "SSL"}
-	if e >= PortsEncrypted {
+	if e >= UsualPortsEncrypted {
 		usual.protocol = "SSL"
 	}
 	switch e {
 	case Plain, Encrypted:
 		return []listener{usual}
-	case TemporaryUsed, PortsEncrypted:
+	case ConnectsToTemporaryPorts, UsualPortsEncrypted:
 		return []listener{temporary, usual}
 	default:
 		return []listener{usual, temporary}
@@ -97,7 +97,7 @@ func (in Input) internalTLSConfigs(l listener) map[string]string {
 	if l.protocol != "SSL" {
 		return nil
 	}
-	configs := tlsConfigs(l.name, FileNode, FileClusterCA, "required")
+	configs := tlsConfigs(l.name, NodeCertificateFile, ClusterCAFile, "required")
 	maps.Copy(configs, withListenerPrefix(l.name, map[string]string{
 		"principal.builder.class":     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder",
 		"ssl.cipher.suites":           "",

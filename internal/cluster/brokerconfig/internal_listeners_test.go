@@ -60,7 +60,7 @@ func TestCustomTLSConfigsDoNotApplyToListenersBetweenNodes(t *testing.T) {
 	t.Parallel()
 	in := input("principal.builder.class", "com.example.Builder", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "TLSv1.2", "ssl.cipher.suites", "TLS_RSA_WITH_AES_128_CBC_SHA")
 	in.Encryption = brokerconfig.Encrypted
-	rendered := brokerconfig.Render(in).Options
+	rendered := brokerconfig.Render(in).Configs
 	for name := range in.Kafka.Spec.Kafka.Config {
 		for _, listener := range []string{"controlplane-9090", "replication-9091"} {
 			if value, own := rendered["listener.name."+listener+"."+name]; !own || value == rendered[name] {

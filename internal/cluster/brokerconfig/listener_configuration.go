@@ -82,17 +82,17 @@ func ConfigurationOf(l apiv1.KafkaListener) (c ListenerConfiguration) {
 	return c
 }
 
-// NeedsExternalAccess reports whether a listener is set up for outside clients. That is true for the types nodeport and
+// IsExternalOrCustomized reports whether a listener is set up for outside clients. That is true for the types nodeport and
 // loadbalancer. It is also true for an internal listener with per-broker settings, custom advertised addresses, alternative
 // names, or the user's own certificate.
-func NeedsExternalAccess(l apiv1.KafkaListener) bool {
+func IsExternalOrCustomized(l apiv1.KafkaListener) bool {
 	c := ConfigurationOf(l)
 	return IsExternal(l) || c.Certificate != nil || len(c.Brokers)+len(c.Bootstrap.AlternativeNames) > 0 ||
 		c.AdvertisedHostTemplate+c.AdvertisedPortTemplate != ""
 }
 
-// Of returns a broker's entry in configuration.brokers, with missing fields filled in from the listener's templates.
-func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err error) {
+// ForBroker returns a broker's entry in configuration.brokers, with missing fields filled in from the listener's templates.
+func (c ListenerConfiguration) ForBroker(n nodepool.Node) (b BrokerConfiguration, err error) {
 	b = c.entryOf(n.ID)
 	expand := strings.NewReplacer("{nodeId}", strconv.Itoa(int(n.ID)), "{nodePodName}", n.Pod).Replace
 	b.Annotations = valuesOrTemplate(b.Annotations, c.AnnotationsTemplate, expand)
@@ -143,9 +143,9 @@ func IsHost(text string) bool {
 	return len(validation.IsDNS1123Subdomain(strings.ToLower(text))) == 0
 }
 
-// IsCertificateName reports whether a text can be a subject alternative name in a certificate: a host as in IsHost, or a
+// IsValidSubjectAltName reports whether a text can be a subject alternative name in a certificate: a host as in IsHost, or a
 // wildcard such as *.example.com.
-func IsCertificateName(text string) bool { return IsHost(strings.TrimPrefix(text, "*.")) }
+func IsValidSubjectAltName(text string) bool { return IsHost(strings.TrimPrefix(text, "*.")) }
 
 // ErrPortRange means that advertisedPortTemplate is a valid formula, but its result for one node is not a valid port. The
 // results for other nodes may be valid.

@@ -18,17 +18,17 @@ const replicationListener = "REPLICATION-9091"
 func Listeners(k *apiv1.Kafka) []apiv1.KafkaListener {
 	var open []apiv1.KafkaListener
 	for _, l := range k.Spec.Kafka.Listeners {
-		if WhyClosed(l) == "" {
+		if WhyUnsupported(l) == "" {
 			open = append(open, l)
 		}
 	}
 	return open
 }
 
-// WhyClosed explains why the brokers do not open a listener, and what to do. It is empty if they open the listener. A
+// WhyUnsupported explains why the brokers do not open a listener, and what to do. It is empty if they open the listener. A
 // listener with an unsupported authentication stays closed, because it would otherwise admit clients that it should keep
 // out.
-func WhyClosed(l apiv1.KafkaListener) string {
+func WhyUnsupported(l apiv1.KafkaListener) string {
 	switch {
 	case l.Type != apiv1.ListenerInternal && !IsExternal(l):
 		return "Sluice does not support its type: use internal, nodeport or loadbalancer"

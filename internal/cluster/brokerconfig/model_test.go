@@ -50,7 +50,7 @@ var playground = map[string][]string{
 }
 
 func base(name string) string {
-	if _, b, ok := configdef.OfListener(name); ok {
+	if _, b, ok := configdef.SplitListenerConfigName(name); ok {
 		return b
 	}
 	return name
@@ -77,7 +77,7 @@ func (c *cluster) describe(id int32) observed.Config {
 		for _, layer := range []struct {
 			values map[string]string
 			source observed.ConfigSource
-		}{{p.own, observed.SourceBroker}, {c.all, observed.SourceDefault}, {p.file, observed.SourceStatic}} {
+		}{{p.own, observed.SourceBroker}, {c.all, observed.SourceClusterWide}, {p.file, observed.SourceStatic}} {
 			for _, n := range names {
 				if v, ok := layer.values[n]; ok {
 					synonyms = append(synonyms, from(layer.source, n, v))
@@ -245,11 +245,11 @@ func (c *cluster) converge(files map[int32]brokerconfig.File) (rounds int, held 
 				calls = append(calls, ops...)
 			}
 		}
-		all := brokerconfig.DiffDefault(list, liveConfig)
-		if err := c.apply(-1, all.Options); err != nil {
+		all := brokerconfig.DiffClusterWide(list, liveConfig)
+		if err := c.apply(-1, all.Ops); err != nil {
 			return rounds, nil, err
 		}
-		calls = append(calls, all.Options...)
+		calls = append(calls, all.Ops...)
 		if len(calls) == 0 {
 			return rounds, all.Held, nil
 		}
@@ -257,7 +257,7 @@ func (c *cluster) converge(files map[int32]brokerconfig.File) (rounds int, held 
 			rounds++
 		}
 	}
-	return rounds, nil, fmt.Errorf("it never comes to rest: %+v", brokerconfig.DiffDefault(list, c.liveConfig()))
+	return rounds, nil, fmt.Errorf("it never comes to rest: %+v", brokerconfig.DiffClusterWide(list, c.liveConfig()))
 }
 
 // check compares the values in effect with those that the brokers would have after a restart without any dynamic configs.
@@ -268,10 +268,10 @@ func (c *cluster) check(t *testing.T, files map[int32]brokerconfig.File, held []
 		if p.away {
 			continue
 		}
-		fresh := &process{file: files[id].Options}
+		fresh := &process{file: files[id].Configs}
 		for name := range playground {
 			o := option(name)
-			_, configured := files[id].Options[name]
+			_, configured := files[id].Configs[name]
 			switch {
 			case o.Update == configdef.ReadOnly || o.Update == configdef.DynamicOnly:
 				continue
@@ -300,7 +300,7 @@ func TestDynamicConfigChangesConvergeFromAnyState(t *testing.T) {
 			for id, p := range c.brokers {
 				p.away = p.away && phase == "some away"
 				if phase == "restarted" {
-					p.file = files[id].Options
+					p.file = files[id].Configs
 				}
 			}
 			rounds, held, err := c.converge(files)
@@ -329,7 +329,7 @@ func TestDynamicConfigChangesConvergeFromAnyState(t *testing.T) {
 func (c *cluster) checkClean(t *testing.T, files map[int32]brokerconfig.File) {
 	t.Helper()
 	for name := range c.all {
-		_, configured := files[3].Options[name]
+		_, configured := files[3].Configs[name]
 		stays := configured || option(name).Update == configdef.DynamicOnly || c.elr && name == "min.insync.replicas"
 		if !stays {
 			t.Errorf("%s=%s is left for all", name, c.all[name])
@@ -337,7 +337,7 @@ func (c *cluster) checkClean(t *testing.T, files map[int32]brokerconfig.File) {
 	}
 	for id, p := range c.brokers {
 		for name := range p.own {
-			_, configured := files[id].Options[name]
+			_, configured := files[id].Configs[name]
 			update := option(name).Update
 			stays := configured && update == configdef.PerBroker || update == configdef.DynamicOnly || name == brokerconfig.CordonedLogDirs
 			if !stays {

@@ -57,17 +57,17 @@ var reservedExceptions = map[string]bool{
 // perListenerConfigs are the configs that the user may set for a listener in the spec.
 var perListenerConfigs = []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}
 
-// Owned tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
-type Owned struct {
+// ReservedConfigs tells which configs are reserved for the operator, and so cannot be set in spec.kafka.config.
+type ReservedConfigs struct {
 	exceptions map[string]bool
 	// userOwnsReporter is true if the user may configure Cruise Control's metrics reporter, which is the case if Sluice runs
 	// the cluster. Strimzi reserves these configs because it deploys Cruise Control, and Sluice does not.
 	userOwnsReporter bool
 }
 
-// OwnedIn returns the configs that are reserved for the operator that runs the Kafka, which is Sluice or Strimzi. The
+// ReservedConfigsOf returns the configs that are reserved for the operator that runs the Kafka, which is Sluice or Strimzi. The
 // perListenerConfigs of each listener in the spec are not reserved.
-func OwnedIn(kafka *apiv1.Kafka) Owned {
+func ReservedConfigsOf(kafka *apiv1.Kafka) ReservedConfigs {
 	listeners := kafka.Spec.Kafka.Listeners
 	exceptions := make(map[string]bool, len(listeners)*len(perListenerConfigs))
 	for _, l := range listeners {
@@ -76,16 +76,16 @@ func OwnedIn(kafka *apiv1.Kafka) Owned {
 		}
 	}
 	// HandedOver is true if Sluice runs the cluster, and false if Strimzi does.
-	return Owned{exceptions: exceptions, userOwnsReporter: kafka.HandedOver()}
+	return ReservedConfigs{exceptions: exceptions, userOwnsReporter: kafka.HandedOver()}
 }
 
-// Prefix returns the reserved prefix that a key matches, or an empty string if the user may set the key. For
+// MatchingPrefix returns the reserved prefix that a key matches, or an empty string if the user may set the key. For
 // cordoned.log.dirs it returns the whole name.
-func (o Owned) Prefix(key string) string {
+func (o ReservedConfigs) MatchingPrefix(key string) string {
 	if reservedExceptions[key] || o.exceptions[key] {
 		return ""
 	}
-	name := strings.ToLower(OptionName(key))
+	name := strings.ToLower(TrimConfigName(key))
 	if name == CordonedLogDirs {
 		return CordonedLogDirs
 	}
@@ -99,8 +99,8 @@ func (o Owned) Prefix(key string) string {
 	return reservedPrefixes[i]
 }
 
-// OptionName returns a key of spec.kafka.config without surrounding whitespace, which is how Kafka reads it from a file
+// TrimConfigName returns a key of spec.kafka.config without surrounding whitespace, which is how Kafka reads it from a file
 // (java.util.Properties).
-func OptionName(key string) string {
+func TrimConfigName(key string) string {
 	return strings.TrimFunc(key, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
 }

@@ -9,31 +9,31 @@ import (
 // yet, because the change has not been made or Kafka rejects it. files are the files of all nodes. known is false if no
 // broker could be observed, or if the cluster-wide defaults could not be read.
 func Pending(files []File, live LiveConfig) (configs map[string]bool, known bool) {
-	clusterWideChange := DiffDefault(files, live)
+	clusterWideChange := DiffClusterWide(files, live)
 	configs = map[string]bool{}
 	add := func(ops []Op) {
 		for _, op := range ops {
 			configs[op.Name] = true
 		}
 	}
-	add(clusterWideChange.Options)
+	add(clusterWideChange.Ops)
 	for _, f := range files {
 		if live.Brokers[f.Node.ID].Known() {
 			known = true
 			add(DiffBroker(f, live).Options)
 		}
 	}
-	return configs, known && clusterWideChange.Unobserved == nil
+	return configs, known && clusterWideChange.ObserveErr == nil
 }
 
-// Accepted returns a copy of the file without the changes that the running cluster has not accepted yet. Kafka may be
+// WithoutPendingChanges returns a copy of the file without the changes that the running cluster has not accepted yet. Kafka may be
 // rejecting such a new value as invalid, and a node would not start with that value in its file.
 //
 // previous has the configs of the node's previous file. A dynamic config for which isPending returns true keeps its previous
 // value. All other configs get their new values, including the configs that need a restart.
-func (f File) Accepted(previous map[string]string, isPending func(name string) bool) File {
-	configs := maps.Clone(f.Options)
-	for name := range f.Changes(File{Options: previous}) {
+func (f File) WithoutPendingChanges(previous map[string]string, isPending func(name string) bool) File {
+	configs := maps.Clone(f.Configs)
+	for name := range f.Changes(File{Configs: previous}) {
 		if mode, _ := f.updateModeOf(name); mode != clusterWide && mode != perBroker || !isPending(name) {
 			continue
 		}
@@ -43,16 +43,16 @@ func (f File) Accepted(previous map[string]string, isPending func(name string) b
 			delete(configs, name)
 		}
 	}
-	f.Options = configs
+	f.Configs = configs
 	return f
 }
 
 // Changes returns the names of the configs that differ between two files.
 func (f File) Changes(other File) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for _, name := range sortedUnion(maps.Keys(f.Options), maps.Keys(other.Options)) {
-			value, has := f.Options[name]
-			otherValue, otherHas := other.Options[name]
+		for _, name := range sortedUnion(maps.Keys(f.Configs), maps.Keys(other.Configs)) {
+			value, has := f.Configs[name]
+			otherValue, otherHas := other.Configs[name]
 			if (has != otherHas || value != otherValue) && !yield(name) {
 				return
 			}

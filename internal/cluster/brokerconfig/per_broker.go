@@ -64,7 +64,7 @@ func (l LiveConfig) canSetMinISRPerBroker() bool {
 // valueWithoutOverride returns the value that a broker's config would have without its per-broker dynamic override. It
 // returns false if Kafka reports no such value.
 func valueWithoutOverride(entry observed.ConfigEntry, name string) (string, bool) {
-	for _, source := range []observed.ConfigSource{observed.SourceDefault, observed.SourceStatic, observed.SourceKafka} {
+	for _, source := range []observed.ConfigSource{observed.SourceClusterWide, observed.SourceStatic, observed.SourceKafkaDefault} {
 		if v, ok := entry.Synonym(name, source); ok {
 			return v, true
 		}
@@ -76,8 +76,8 @@ func valueWithoutOverride(entry observed.ConfigEntry, name string) (string, bool
 // file's value for all listeners, if there is one. Otherwise it is Kafka's default. The result is false if there is no value
 // that could be set explicitly.
 func (f File) defaultValue(name string) (string, bool) {
-	if _, base, ok := configdef.OfListener(name); ok {
-		if v, configured := f.Options[base]; configured && !configdef.HasPlaceholder(v) {
+	if _, base, ok := configdef.SplitListenerConfigName(name); ok {
+		if v, configured := f.Configs[base]; configured && !configdef.HasPlaceholder(v) {
 			return v, true
 		}
 		name = base
@@ -99,7 +99,7 @@ func (f File) defaultValue(name string) (string, bool) {
 // file, DiffBroker sets it dynamically to Kafka's default. A deletion would not help: the value from startup would stay in
 // effect, and every reconcile would try the deletion again.
 func DiffBroker(f File, live LiveConfig) BrokerChange {
-	c := BrokerChange{CordonState: CordonConverged}
+	c := BrokerChange{CordonState: CordonUpToDate}
 	if !f.Node.Broker {
 		return c
 	}
@@ -112,7 +112,7 @@ func DiffBroker(f File, live LiveConfig) BrokerChange {
 		return c
 	}
 	c.diffCordon(f, config, live.Features)
-	for _, name := range sortedUnion(maps.Keys(f.Options), maps.Keys(config)) {
+	for _, name := range sortedUnion(maps.Keys(f.Configs), maps.Keys(config)) {
 		if op := f.opForBrokerConfig(name, config[name], live); op != nil {
 			c.Options = append(c.Options, *op)
 		}
@@ -154,7 +154,7 @@ func removeOverrideOp(name string, entry observed.ConfigEntry, live LiveConfig) 
 // default, or nil if none is needed.
 func (f File) opForPerBrokerConfig(name string, definition configdef.Option, entry observed.ConfigEntry) *Op {
 	override, overridden := entry.Synonym(name, observed.SourceBroker)
-	desired, ok := f.Options[name]
+	desired, ok := f.Configs[name]
 	if !ok {
 		return f.opForRemovedConfig(name, definition, overridden, override, []observed.ConfigEntry{entry})
 	}
@@ -187,7 +187,7 @@ func (f File) removeStrayOverrideOp(name string, definition configdef.Option, en
 		return nil
 	}
 	startupValue, hasStartupValue := entry.Synonym(name, observed.SourceStatic)
-	desired, isInFile := f.Options[name]
+	desired, isInFile := f.Configs[name]
 	switch {
 	case !isInFile && hasStartupValue:
 		return nil // the broker still has the value from its old file

@@ -94,14 +94,14 @@ func TestDiffBrokerSetsAndDeletesPerBrokerConfigs(t *testing.T) {
 			file: file(suites, "${env:SUITES}"), live: live(suites, onBroker(suites, "a")), want: ops{del(suites)},
 		},
 		"the operator's own option set by somebody": {
-			file: file(), live: live("listeners", onBroker("listeners", "X://:1"), inFile("listeners", file().Options["listeners"])),
+			file: file(), live: live("listeners", onBroker("listeners", "X://:1"), inFile("listeners", file().Configs["listeners"])),
 			want: ops{del("listeners")},
 		},
 		"the operator's own option waits for the restart": {
 			file: file(), live: live("listeners", onBroker("listeners", "X://:1"), inFile("listeners", "X://:2")),
 		},
 		"the operator's own option set as it is": {
-			file: file(), live: live("listeners", onBroker("listeners", file().Options["listeners"]), inFile("listeners", "X://:2")),
+			file: file(), live: live("listeners", onBroker("listeners", file().Configs["listeners"]), inFile("listeners", "X://:2")),
 		},
 		"an option of a listener that is nobody's": {
 			file: file(), live: live("listener.name.x.ssl.protocol", onBroker("listener.name.x.ssl.protocol", "TLSv1.2")),
@@ -283,9 +283,9 @@ func TestDynamicDefaultsAreUpdatedToMatchTheConfigFile(t *testing.T) {
 			if tc.features != nil {
 				liveConfig.Features = *tc.features
 			}
-			got := brokerconfig.DiffDefault([]brokerconfig.File{tc.file}, liveConfig)
-			if diff := cmp.Diff(tc.want, plainOps(t, got.Options)); diff != "" || got.Unobserved != nil {
-				t.Errorf("%v\n-want +got:\n%s", got.Unobserved, diff)
+			got := brokerconfig.DiffClusterWide([]brokerconfig.File{tc.file}, liveConfig)
+			if diff := cmp.Diff(tc.want, plainOps(t, got.Ops)); diff != "" || got.ObserveErr != nil {
+				t.Errorf("%v\n-want +got:\n%s", got.ObserveErr, diff)
 			}
 		})
 	}
@@ -313,8 +313,8 @@ func TestRemovedConfigIsOverriddenIfAnUnreachableBrokerMayHaveItsOldValue(t *tes
 		if tc.all != "" {
 			liveConfig.Default = observed.Known(live(ratio, onAll(ratio, tc.all)))
 		}
-		got := brokerconfig.DiffDefault([]brokerconfig.File{other(tc.desired...), file(tc.desired...)}, liveConfig)
-		if diff := cmp.Diff(tc.want, plainOps(t, got.Options)); diff != "" {
+		got := brokerconfig.DiffClusterWide([]brokerconfig.File{other(tc.desired...), file(tc.desired...)}, liveConfig)
+		if diff := cmp.Diff(tc.want, plainOps(t, got.Ops)); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", name, diff)
 		}
 	}
@@ -331,8 +331,8 @@ func TestRemovedConfigIsOverriddenIfAControllerMayHaveItsOldValue(t *testing.T) 
 	for value, want := range map[string]ops{"true": {set(unclean, "false")}, "false": nil} {
 		liveConfig := observe(live(unclean, onAll(unclean, value)))
 		liveConfig.Default = observed.Known(live(unclean, onAll(unclean, value)))
-		got := brokerconfig.DiffDefault([]brokerconfig.File{file(), controller}, liveConfig)
-		if diff := cmp.Diff(want, plainOps(t, got.Options)); diff != "" {
+		got := brokerconfig.DiffClusterWide([]brokerconfig.File{file(), controller}, liveConfig)
+		if diff := cmp.Diff(want, plainOps(t, got.Ops)); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", value, diff)
 		}
 	}
@@ -347,11 +347,11 @@ func TestBrokerWithTheOldestKafkaVersionDeterminesWhichConfigsAreDynamic(t *test
 	liveConfig := observe(observed.Config{})
 	oldFile, newFile := brokerconfig.Render(old), file(option, "5000000")
 	for _, files := range [][]brokerconfig.File{{oldFile, newFile}, {newFile, oldFile}} {
-		if got := brokerconfig.DiffDefault(files, liveConfig); got.Options != nil {
+		if got := brokerconfig.DiffClusterWide(files, liveConfig); got.Ops != nil {
 			t.Errorf("%+v", got)
 		}
 	}
-	if got := brokerconfig.DiffDefault([]brokerconfig.File{newFile}, liveConfig); len(got.Options) != 1 {
+	if got := brokerconfig.DiffClusterWide([]brokerconfig.File{newFile}, liveConfig); len(got.Ops) != 1 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -428,8 +428,8 @@ func TestThreadPoolIsNotResizedIfItsSizeDiffersTooMuchBetweenBrokers(t *testing.
 	in.Node = node(4, "disks", "broker")
 	liveConfig := observe(live(threads, inFile(threads, "8")))
 	liveConfig.Brokers[4] = observed.Known(live(threads, inFile(threads, "50")))
-	got := brokerconfig.DiffDefault([]brokerconfig.File{file(threads, "8"), brokerconfig.Render(in)}, liveConfig)
-	if diff := cmp.Diff(brokerconfig.DefaultChange{Held: []string{threads}}, got); diff != "" {
+	got := brokerconfig.DiffClusterWide([]brokerconfig.File{file(threads, "8"), brokerconfig.Render(in)}, liveConfig)
+	if diff := cmp.Diff(brokerconfig.ClusterWideChange{Held: []string{threads}}, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }
@@ -440,13 +440,13 @@ func TestUsersCannotSetAnyDynamicBrokerConfigOfTypePassword(t *testing.T) {
 	t.Parallel()
 	secrets := 0
 	for _, version := range configdef.Versions() {
-		for _, name := range configdef.BrokerNames() {
+		for _, name := range configdef.BrokerConfigNames() {
 			o, ok := configdef.Broker(version, name)
 			if !ok || o.Type != configdef.Password || o.Update == configdef.ReadOnly {
 				continue
 			}
 			secrets++
-			if (brokerconfig.Owned{}).Prefix(name) == "" {
+			if (brokerconfig.ReservedConfigs{}).MatchingPrefix(name) == "" {
 				t.Errorf("%s of Kafka %s is a user's", name, version)
 			}
 		}

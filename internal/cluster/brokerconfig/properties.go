@@ -14,11 +14,11 @@ import (
 // lose characters above U+FFFF.
 func (f File) Content() string {
 	var text strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(f.Options)) {
+	for _, name := range slices.Sorted(maps.Keys(f.Configs)) {
 		escape(&text, name, " =:#!")
 		text.WriteByte('=')
 		// In a value, only leading spaces need escaping, because Java would skip them.
-		value := f.Options[name]
+		value := f.Configs[name]
 		leadingSpaces := len(value) - len(strings.TrimLeft(value, " "))
 		escape(&text, value[:leadingSpaces], " ")
 		escape(&text, value[leadingSpaces:], "")

@@ -52,7 +52,7 @@ func settableConfigs(kafka *apiv1.Kafka, version string, live LiveConfig) []stri
 		}
 	}
 	names := map[string]bool{}
-	for _, name := range configdef.BrokerNames() {
+	for _, name := range configdef.BrokerConfigNames() {
 		o, known := configdef.Broker(version, name)
 		if !known || o.Update == configdef.ReadOnly {
 			continue

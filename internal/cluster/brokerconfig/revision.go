@@ -24,8 +24,8 @@ import (
 // DynamicBrokerConfig). The exceptions are num.network.threads and max.connection.creation.rate on the controller's listener.
 // A change to these reaches that listener only at the next restart, but does not cause a restart.
 func (f File) Hash() string {
-	restartConfigs := make(map[string]string, len(f.Options))
-	for name, value := range f.Options {
+	restartConfigs := make(map[string]string, len(f.Configs))
+	for name, value := range f.Configs {
 		if mode, _ := f.updateModeOf(name); f.needsRestart(mode) {
 			restartConfigs[name] = value
 		}
@@ -41,11 +41,11 @@ func (f File) needsRestart(mode updateMode) bool {
 	return mode == byRestart || !f.Node.Broker && mode != clusterWide
 }
 
-// Change describes, for a message, why the node needs a restart. It compares the file with oldContent, the text of the node's
+// DescribeChange describes, for a message, why the node needs a restart. It compares the file with oldContent, the text of the node's
 // previous file, and names the alphabetically first changed config that needs a restart. It returns an empty string if there
 // is no such config. Like Kafka, it hides the values of passwords and of unknown configs, which may be secret.
-func (f File) Change(oldContent string) string {
-	oldConfigs, newConfigs := ParseContent(oldContent), f.Options
+func (f File) DescribeChange(oldContent string) string {
+	oldConfigs, newConfigs := ParseContent(oldContent), f.Configs
 	for _, name := range sortedUnion(maps.Keys(oldConfigs), maps.Keys(newConfigs)) {
 		mode, definition := f.updateModeOf(name)
 		oldValue, wasSet := oldConfigs[name]

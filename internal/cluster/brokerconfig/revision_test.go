@@ -30,7 +30,7 @@ func TestRestartReasonNamesTheChangedConfig(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := render(tc.is...).Change(render(tc.was...).Content()); got != tc.want {
+			if got := render(tc.is...).DescribeChange(render(tc.was...).Content()); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})
@@ -47,7 +47,7 @@ func TestDynamicConfigIsNotNamedAsTheReasonForRestartingAController(t *testing.T
 			Version: newest,
 		})
 	}
-	if got, want := render("2", "600").Change(render("1", "500").Content()), "option queued.max.requests changed from 500 to 600"; got != want {
+	if got, want := render("2", "600").DescribeChange(render("1", "500").Content()), "option queued.max.requests changed from 500 to 600"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -72,7 +72,7 @@ func TestRestartReasonNamesTheChangedListenerConfig(t *testing.T) {
 		"TLS":       {is: apiv1.KafkaListener{TLS: true}, want: "option listener.name.app-9093.ssl.client.auth was set to none"},
 		"passwords": {is: scram, want: "option listener.name.app-9093.sasl.enabled.mechanisms was set to SCRAM-SHA-512"},
 	} {
-		if got := render(tc.is).Change(render(tc.was).Content()); got != tc.want {
+		if got := render(tc.is).DescribeChange(render(tc.was).Content()); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}

@@ -14,12 +14,12 @@ import (
 // of the corresponding topic config, here retention.ms. Looking at the file is enough, because none of these synonyms can be
 // set dynamically.
 func (f File) valueFromSynonym(name string) (string, bool) {
-	topicConfig, ok := configdef.TopicOfSynonym(name)
+	topicConfig, ok := configdef.TopicConfigOfSynonym(name)
 	if !ok || topicConfig.Synonyms[0].Name != name || len(topicConfig.Synonyms) == 1 {
 		return "", false
 	}
 	for _, s := range topicConfig.Synonyms[1:] {
-		if value, set := f.Options[s.Name]; set {
+		if value, set := f.Configs[s.Name]; set {
 			return s.Convert(value), true
 		}
 	}

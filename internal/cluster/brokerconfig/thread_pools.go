@@ -28,9 +28,9 @@ var threadPoolConfigs = map[string]bool{
 // ThreadPools returns the sorted names of the configs that Kafka allows to be at most doubled or halved in one change.
 func ThreadPools() []string { return slices.Sorted(maps.Keys(threadPoolConfigs)) }
 
-// PoolSizesFrom returns the smallest and the largest size to which a running node can resize a thread pool in one change. For
+// ThreadPoolResizeRange returns the smallest and the largest size to which a running node can resize a thread pool in one change. For
 // a pool of 8 threads, these are 4 and 16.
-func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
+func ThreadPoolResizeRange(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
 
 // nextAcceptedValue returns the value closest to desired that all given brokers accept in a single change. That is desired
 // itself, unless the config sizes a thread pool. For example, on the way from 8 threads to 50, the next value is 16. The
@@ -46,7 +46,7 @@ func nextAcceptedValue(name, desired string, brokers ...observed.Config) (string
 		if err != nil || currentSize < 1 {
 			continue
 		}
-		brokerLow, brokerHigh := PoolSizesFrom(currentSize)
+		brokerLow, brokerHigh := ThreadPoolResizeRange(currentSize)
 		low, high = max(low, brokerLow), min(high, brokerHigh)
 	}
 	if low > high {

@@ -40,7 +40,7 @@ var throttlePrefixes = []string{"leader.replication.throttled.", "follower.repli
 // version. For a per-listener config, it returns the definition of the config without the listener prefix. The definition has
 // an empty name if the version does not know the config.
 func updateModeInVersion(version, name string) (updateMode, configdef.Option) {
-	_, base, isPerListener := configdef.OfListener(name)
+	_, base, isPerListener := configdef.SplitListenerConfigName(name)
 	if !isPerListener {
 		base = name
 	}
@@ -77,14 +77,14 @@ func hasAnyPrefix(name string, prefixes []string) bool {
 //   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
 func isRestartOnly(name string) bool {
 	// Prefix returns the reserved prefix that the name matches. The zero value makes no exceptions for a particular Kafka.
-	return Owned{}.Prefix(name) != "" || strings.HasPrefix(name, "config.providers")
+	return ReservedConfigs{}.MatchingPrefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 
 // updateModeOf returns how a change to one of the file's configs is applied. A value with a config provider's placeholder
 // needs a restart, because the broker resolves it only at startup and it cannot be compared with the live value.
 func (f File) updateModeOf(name string) (updateMode, configdef.Option) {
 	mode, definition := updateModeInVersion(f.Version, name)
-	if (mode == clusterWide || mode == perBroker) && configdef.HasPlaceholder(f.Options[name]) {
+	if (mode == clusterWide || mode == perBroker) && configdef.HasPlaceholder(f.Configs[name]) {
 		return byRestart, definition
 	}
 	return mode, definition

@@ -99,9 +99,9 @@ func awaitMetadataContainer(kafka corev1.Container, mounts []corev1.VolumeMount)
 	}
 }
 
-// WithMetadataWait returns a controller's pod with the init container that waits for the metadata log. Pods that older
+// WithMetadataLogInitContainer returns a controller's pod with the init container that waits for the metadata log. Pods that older
 // versions of Sluice created lack this container.
-func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
+func WithMetadataLogInitContainer(pod *corev1.Pod) *corev1.Pod {
 	hasName := func(name string) func(corev1.Container) bool {
 		return func(c corev1.Container) bool { return c.Name == name }
 	}

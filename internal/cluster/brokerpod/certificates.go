@@ -10,22 +10,22 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// NodeCertificate is the name of the Secret with the key and the certificate of a node, which
+// NodeCertSecretName is the name of the Secret with the key and the certificate of a node, which
 // cert-manager writes.
-func NodeCertificate(pod string) string { return pod + "-tls" }
+func NodeCertSecretName(pod string) string { return pod + "-tls" }
 
-// ListenerCertificate returns the name of the Secret with the certificate that a broker presents to clients, if the user's
+// ListenerCertSecretName returns the name of the Secret with the certificate that a broker presents to clients, if the user's
 // own issuer signs that certificate.
-func ListenerCertificate(pod string) string { return pod + "-listeners-tls" }
+func ListenerCertSecretName(pod string) string { return pod + "-listeners-tls" }
 
-// CopiedCertificate is the name of the Secret into which Sluice copies a listener's brokerCertChainAndKey, with the key and
+// CopiedCertSecretName is the name of the Secret into which Sluice copies a listener's brokerCertChainAndKey, with the key and
 // the certificate combined in one PEM file.
-func CopiedCertificate(cluster string, port int64) string {
+func CopiedCertSecretName(cluster string, port int64) string {
 	return fmt.Sprintf("%s-listener-%d-copy", cluster, port)
 }
 
-// IsCopiedCertificate reports whether a Secret's name has the form that CopiedCertificate returns.
-func IsCopiedCertificate(cluster, name string) bool {
+// IsCopiedCertSecretName reports whether a Secret's name has the form that CopiedCertSecretName returns.
+func IsCopiedCertSecretName(cluster, name string) bool {
 	return strings.HasPrefix(name, cluster+"-listener-") && strings.HasSuffix(name, "-copy")
 }
 
@@ -76,15 +76,15 @@ func certificatesVolume(in Input) corev1.Volume {
 		}}
 	}
 	sources := []corev1.VolumeProjection{
-		secret(NodeCertificate(in.Node.Pod), brokerconfig.FileNode),
+		secret(NodeCertSecretName(in.Node.Pod), brokerconfig.NodeCertificateFile),
 		{ConfigMap: &corev1.ConfigMapProjection{LocalObjectReference: corev1.LocalObjectReference{Name: TrustConfigMapName(in.Kafka.Name)}}},
 	}
 	if issuer, _ := brokerconfig.IssuerOf(in.Kafka); issuer != nil && in.Node.Broker {
-		sources = append(sources, secret(ListenerCertificate(in.Node.Pod), brokerconfig.FileListeners))
+		sources = append(sources, secret(ListenerCertSecretName(in.Node.Pod), brokerconfig.ListenerCertificateFile))
 	}
 	for _, l := range brokerconfig.Listeners(in.Kafka) {
 		if in.Node.Broker && brokerconfig.ConfigurationOf(l).Certificate != nil {
-			sources = append(sources, secret(CopiedCertificate(in.Kafka.Name, l.Port), brokerconfig.FileOfListener(l)))
+			sources = append(sources, secret(CopiedCertSecretName(in.Kafka.Name, l.Port), brokerconfig.ProvidedCertificateFile(l)))
 		}
 	}
 	return corev1.Volume{Name: volumeTLS, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}}

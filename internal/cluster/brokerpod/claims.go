@@ -60,7 +60,7 @@ func renderPVC(in Input, v brokerconfig.Volume, labels, annotations map[string]s
 			Name:      v.ClaimName,
 			Namespace: in.Kafka.Namespace,
 			Labels:    merge(labels, nodeLabels(in), roleLabels(in)),
-			Annotations: merge(NotPruned(annotations), clusterIDAnnotation(in), metadataLogAnnotation(v),
+			Annotations: merge(WithArgoCDNoPrune(annotations), clusterIDAnnotation(in), metadataLogAnnotation(v),
 				map[string]string{apiv1.AnnotationDeleteClaim: strconv.FormatBool(spec.DeleteClaim)}),
 		},
 		Spec: corev1.PersistentVolumeClaimSpec{
@@ -100,9 +100,9 @@ func metadataLogAnnotation(v brokerconfig.Volume) map[string]string {
 	return map[string]string{apiv1.AnnotationMetadataLog: "true"}
 }
 
-// IdentifiedClaim returns a copy of a live PVC with the node's role labels and the cluster ID annotation added. Existing
+// PVCWithRolesAndClusterID returns a copy of a live PVC with the node's role labels and the cluster ID annotation added. Existing
 // values are kept.
-func IdentifiedClaim(in Input, live *corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
+func PVCWithRolesAndClusterID(in Input, live *corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
 	pvc := live.DeepCopy()
 	pvc.Labels, pvc.Annotations = merge(roleLabels(in), live.Labels), merge(clusterIDAnnotation(in), live.Annotations)
 	return pvc
@@ -128,11 +128,11 @@ func nilIfEmpty(text string) *string {
 	return &text
 }
 
-// ClaimChange returns the updated PVC and a description of each change, or nil if nothing changes. It makes only changes
+// UpdatedPVC returns the updated PVC and a description of each change, or nil if nothing changes. It makes only changes
 // that Kubernetes allows: a PVC can grow but not shrink, and its StorageClass and selector cannot change
 // (ValidatePersistentVolumeClaimUpdate in Kubernetes' pkg/apis/core/validation). Labels, annotations and owners that other
 // tools have added are kept.
-func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (updated *corev1.PersistentVolumeClaim, descriptions []string) {
+func UpdatedPVC(live, desired *corev1.PersistentVolumeClaim) (updated *corev1.PersistentVolumeClaim, descriptions []string) {
 	updated, dropped := withoutMetadataRemovedFromTemplate(live, desired)
 	if len(dropped) > 0 {
 		descriptions = append(descriptions, "the removal of "+strings.Join(dropped, ", "))
@@ -173,14 +173,14 @@ func mergedAnnotations(live, desired *corev1.PersistentVolumeClaim) map[string]s
 		delete(wanted, apiv1.AnnotationClusterID) // keep the cluster ID that the disk was formatted with
 	}
 	// The desired annotations include Argo CD's sync and compare options, which keep Argo CD from pruning the PVC. Merging
-	// them would overwrite other Argo CD options on the live PVC. So remove them here, and let the last call of NotPruned
+	// them would overwrite other Argo CD options on the live PVC. So remove them here, and let the last call of WithArgoCDNoPrune
 	// append them to the live options.
-	for key, options := range NotPruned(nil) {
+	for key, options := range WithArgoCDNoPrune(nil) {
 		if wanted[key] == options {
 			delete(wanted, key)
 		}
 	}
-	return NotPruned(merge(live.Annotations, wanted))
+	return WithArgoCDNoPrune(merge(live.Annotations, wanted))
 }
 
 // differingKeys returns the sorted keys of desired that are missing in live or have another value there.

@@ -75,7 +75,7 @@ func TestPVCUpdateMakesOnlyChangesThatKubernetesAllows(t *testing.T) {
 			live.Spec.VolumeName = "pv-1"
 			asSeen := live.DeepCopy()
 
-			change, what := brokerpod.ClaimChange(live, claim(t, tc.kafka, tc.pool))
+			change, what := brokerpod.UpdatedPVC(live, claim(t, tc.kafka, tc.pool))
 			if diff := cmp.Diff(tc.want, what); diff != "" {
 				t.Errorf("what changes (-want +got):\n%s", diff)
 			}
@@ -103,7 +103,7 @@ func TestPVCUpdateMakesOnlyChangesThatKubernetesAllows(t *testing.T) {
 				change.Spec.VolumeName != "pv-1" || change.ResourceVersion != "7" {
 				t.Errorf("what others wrote is lost: %+v", change)
 			}
-			if again, what := brokerpod.ClaimChange(change, claim(t, tc.kafka, tc.pool)); again != nil {
+			if again, what := brokerpod.UpdatedPVC(change, claim(t, tc.kafka, tc.pool)); again != nil {
 				t.Errorf("changed once, it needs another change: %v", what)
 			}
 		})
@@ -152,11 +152,11 @@ func TestExistingArgoCDOptionsOnAPVCAreKept(t *testing.T) {
 		}
 		live := claim(t, "", "")
 		live.Annotations[key] = theirs
-		change, _ := brokerpod.ClaimChange(live, claim(t, "", ""))
+		change, _ := brokerpod.UpdatedPVC(live, claim(t, "", ""))
 		if change == nil || change.Annotations[key] != want {
 			t.Fatalf("with %q on the claim, it becomes %v, want %q", theirs, change, want)
 		}
-		if again, what := brokerpod.ClaimChange(change, claim(t, "", "")); again != nil {
+		if again, what := brokerpod.UpdatedPVC(change, claim(t, "", "")); again != nil {
 			t.Errorf("with %q, it needs another change: %v", theirs, what)
 		}
 	}

@@ -55,22 +55,22 @@ func listenerLabelKey(l apiv1.KafkaListener) string {
 	return apiv1.LabelListenerPrefix + strconv.FormatInt(l.Port, 10)
 }
 
-// HasLabelOf reports whether a pod's labels, or a Service's selector, include the listenerLabel for a listener's port.
-func HasLabelOf(labels map[string]string, l apiv1.KafkaListener) bool {
+// HasLabelForListener reports whether a pod's labels, or a Service's selector, include the listenerLabel for a listener's port.
+func HasLabelForListener(labels map[string]string, l apiv1.KafkaListener) bool {
 	return labels[listenerLabelKey(l)] != ""
 }
 
 func listenerLabels(in Input) (labels map[string]string) {
 	for _, l := range brokerconfig.Listeners(in.Kafka) {
-		if in.Node.Broker && brokerconfig.NeedsExternalAccess(l) {
+		if in.Node.Broker && brokerconfig.IsExternalOrCustomized(l) {
 			labels = merge(labels, listenerLabel(l))
 		}
 	}
 	return labels
 }
 
-// HasListenerLabel reports whether a pod's labels, or a Service's selector, include the listenerLabel of any listener.
-func HasListenerLabel(labels map[string]string) bool {
+// HasLabelForAnyListener reports whether a pod's labels, or a Service's selector, include the listenerLabel of any listener.
+func HasLabelForAnyListener(labels map[string]string) bool {
 	for key := range labels {
 		if strings.HasPrefix(key, apiv1.LabelListenerPrefix) {
 			return true
@@ -103,17 +103,17 @@ func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faultCollector,
 			template := decodeServiceTemplate(kafkaTemplate.ExternalBootstrapService,
 				f.kafkaTemplateField(kafka, "externalBootstrapService"))
 			serviceConfig := withTemplate(listenerConfig.Bootstrap.ServiceConfiguration, template, templateWins)
-			all = append(all, externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, listenerConfig, serviceConfig))
+			all = append(all, externalService(ObjectMetaForKafka(kafka, ExternalBootstrapName(kafka.Name, l)), l, listenerConfig, serviceConfig))
 		}
 		for _, in := range brokers {
 			// An error would be about the advertised address, which is not needed here.
-			brokerOverrides, _ := listenerConfig.Of(in.Node)
+			brokerOverrides, _ := listenerConfig.ForBroker(in.Node)
 			poolTemplate := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
 			isFromPool := poolTemplate != nil
 			path := f.poolOrKafkaField(in, isFromPool, "template", "perPodService") // where errors in the template are reported
 			template := decodeServiceTemplate(cmp.Or(poolTemplate, kafkaTemplate.PerPodService), path)
 			serviceConfig := withTemplate(brokerOverrides.ServiceConfiguration, template, templateWins)
-			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, listenerConfig, serviceConfig)
+			s := externalService(ObjectMetaForKafkaNode(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, listenerConfig, serviceConfig)
 			s.Spec.Selector[apiv1.LabelPodName] = in.Node.Pod
 			// Kafka sends clients to a broker some seconds before its pod is ready.
 			s.Spec.PublishNotReadyAddresses = ptr.Deref(listenerConfig.PublishNotReadyAddresses, true)

@@ -81,7 +81,7 @@ func heapSizeOptions(userOptions *apiv1.JVMOptions, xxOptions map[string]string,
 		return options
 	}
 	const mebibyte, maxDefaultHeap = 1 << 20, 5 << 30
-	size := int64(HeapWithoutLimit)
+	size := int64(DefaultHeapIfNoMemoryLimit)
 	if limit, ok := resources.Limits[corev1.ResourceMemory]; ok {
 		size = min(limit.Value()/2, maxDefaultHeap)
 	}
@@ -89,8 +89,8 @@ func heapSizeOptions(userOptions *apiv1.JVMOptions, xxOptions map[string]string,
 	return []string{"-Xms" + mebibytes, "-Xmx" + mebibytes}
 }
 
-// HeapWithoutLimit is the default heap of a node that has no limit on its memory.
-const HeapWithoutLimit = 1 << 30
+// DefaultHeapIfNoMemoryLimit is the default heap of a node that has no limit on its memory.
+const DefaultHeapIfNoMemoryLimit = 1 << 30
 
 // HasDefaultHeap reports whether the user's jvmOptions, which may be nil, leave the size of the heap to Sluice.
 func HasDefaultHeap(userOptions *apiv1.JVMOptions) bool {

@@ -51,8 +51,8 @@ func roleLabels(in Input) map[string]string {
 	}
 }
 
-// ClusterObject returns the metadata that every object of a cluster has.
-func ClusterObject(kafka *apiv1.Kafka, name string) metav1.ObjectMeta {
+// ObjectMetaForKafka returns the metadata that every object of a cluster has.
+func ObjectMetaForKafka(kafka *apiv1.Kafka, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name:            name,
 		Namespace:       kafka.Namespace,
@@ -61,9 +61,9 @@ func ClusterObject(kafka *apiv1.Kafka, name string) metav1.ObjectMeta {
 	}
 }
 
-// NodeObject returns the metadata that every object of a node has.
-func NodeObject(kafka *apiv1.Kafka, node nodepool.Node, name string) metav1.ObjectMeta {
-	m := ClusterObject(kafka, name)
+// ObjectMetaForKafkaNode returns the metadata that every object of a node has.
+func ObjectMetaForKafkaNode(kafka *apiv1.Kafka, node nodepool.Node, name string) metav1.ObjectMeta {
+	m := ObjectMetaForKafka(kafka, name)
 	m.Labels = nodeLabels(Input{Kafka: kafka, Node: node})
 	return m
 }

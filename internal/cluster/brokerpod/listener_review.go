@@ -24,8 +24,8 @@ type Broker struct {
 	nodepool.Node
 	// Template is the template of the broker's pool, or nil.
 	Template *apiv1.KafkaTemplate
-	// IsNew is true if the broker has never run. Leaves is true if it is being removed, or is losing the broker role.
-	IsNew, Leaves bool
+	// IsNew is true if the broker has never run. IsLeaving is true if it is being removed, or is losing the broker role.
+	IsNew, IsLeaving bool
 	// HasLoadBalancer is true if the broker's load balancer on the reviewed listener is known to exist.
 	HasLoadBalancer bool
 }
@@ -37,7 +37,7 @@ func BrokersOf(cluster string, pool *apiv1.KafkaNodePool, a nodepool.Assignment)
 		_, removed := slices.BinarySearch(a.Removed, id)
 		all = append(all, Broker{
 			Node:     nodepool.Node{ID: id, Pool: pool.Name, Pod: nodepool.PodName(cluster, pool.Name, id), Broker: true},
-			Template: pool.Spec.Template, IsNew: i >= len(a.Current), Leaves: removed || !nodepool.IsBroker(pool),
+			Template: pool.Spec.Template, IsNew: i >= len(a.Current), IsLeaving: removed || !nodepool.IsBroker(pool),
 		})
 	}
 	return all
@@ -45,16 +45,16 @@ func BrokersOf(cluster string, pool *apiv1.KafkaNodePool, a nodepool.Assignment)
 
 // ListenerReview has the ways in which the Services of a listener may differ from what the user intends.
 type ListenerReview struct {
-	// Missing has, by broker ID, the annotation keys that the broker's load balancer would lack although the other brokers'
+	// MissingAnnotations has, by broker ID, the annotation keys that the broker's load balancer would lack although the other brokers'
 	// load balancers have them.
-	Missing map[int32][]string
+	MissingAnnotations map[int32][]string
 	// OnlyBootstrap lists the annotation keys that the bootstrap load balancer has and no broker's load balancer has.
 	// OnlyBrokers lists the keys that every broker's load balancer has and the bootstrap load balancer lacks.
 	OnlyBootstrap, OnlyBrokers []string
 	// Conflicts name the annotations and labels to which the listener and a template give different values.
 	Conflicts []string
-	// Unknown are the IDs in configuration.brokers that no broker has. Repeated are those with several entries.
-	Unknown, Repeated []int32
+	// UnknownBrokerIDs are the IDs in configuration.brokers that no broker has. Repeated are those with several entries.
+	UnknownBrokerIDs, Repeated []int32
 }
 
 // ReviewListener looks for likely mistakes in the Services of a listener, mainly by comparing their annotations with each
@@ -63,7 +63,7 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 	c, templates := brokerconfig.ConfigurationOf(l), serviceTemplateCache{}
 	kafkaTemplate := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{})
 	var r ListenerReview
-	r.Unknown, r.Repeated = unusedEntries(c.Brokers, brokers)
+	r.UnknownBrokerIDs, r.Repeated = unusedEntries(c.Brokers, brokers)
 	if !brokerconfig.IsExternal(l) {
 		return r
 	}
@@ -73,7 +73,7 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 		if b.Template != nil && b.Template.PerPodService != nil {
 			raw, templateName = b.Template.PerPodService, templateName+" of pool "+b.Pool
 		}
-		brokerEntry, _ := c.Of(b.Node) // an error would be about the advertised address, which is not needed here
+		brokerEntry, _ := c.ForBroker(b.Node) // an error would be about the advertised address, which is not needed here
 		addConflicts(conflicts, brokerEntry.ServiceConfiguration, templates.decode(raw), templateName)
 		keys[i] = keysOf(c.WrittenAnnotations(b.ID), templates.decode(raw).Annotations)
 	}
@@ -85,7 +85,7 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 	if l.Type != apiv1.ListenerLoadBalancer {
 		return r
 	}
-	r.Missing = missingKeys(c.Brokers, brokers, keys)
+	r.MissingAnnotations = missingKeys(c.Brokers, brokers, keys)
 	if HasBootstrapService(l) && len(brokers) > 0 {
 		r.OnlyBootstrap, r.OnlyBrokers = compareWithBootstrap(
 			keysOf(c.Bootstrap.Annotations, bootstrapTemplate.Annotations), brokers, keys)
@@ -198,7 +198,7 @@ func missingKeys(entries []brokerconfig.BrokerConfiguration, brokers []Broker, k
 	staying, withLoadBalancer, haveRun, allBrokers, withEntry :=
 		newBrokerGroup(), newBrokerGroup(), newBrokerGroup(), newBrokerGroup(), newBrokerGroup()
 	for i, b := range brokers {
-		if b.HasLoadBalancer && !b.Leaves {
+		if b.HasLoadBalancer && !b.IsLeaving {
 			staying.add(b.ID, keys[i])
 		}
 		if b.HasLoadBalancer {
@@ -253,11 +253,11 @@ func compareWithBootstrap(bootstrap keySet, brokers []Broker, keys []keySet) (on
 	return sortedWithoutExternalDNS(onlyBootstrap), sortedWithoutExternalDNS(onlyBrokers)
 }
 
-// MissingOf returns the IDs of the brokers that lack annotations, and all the keys that they lack. It considers only the
+// MissingAnnotationsOf returns the IDs of the brokers that lack annotations, and all the keys that they lack. It considers only the
 // brokers for which include returns true.
-func (r ListenerReview) MissingOf(include func(id int32) bool) (ids []int32, keys []string) {
+func (r ListenerReview) MissingAnnotationsOf(include func(id int32) bool) (ids []int32, keys []string) {
 	allKeys := keySet{}
-	for id, lackedKeys := range r.Missing {
+	for id, lackedKeys := range r.MissingAnnotations {
 		if include(id) {
 			ids = append(ids, id)
 			for _, key := range lackedKeys {

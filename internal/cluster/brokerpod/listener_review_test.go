@@ -51,11 +51,11 @@ func TestAnnotationIsReportedAsMissingIfOnlyOtherLoadBalancersHaveIt(t *testing.
 		var brokers []brokerpod.Broker
 		for id, state := range tc.brokers {
 			brokers = append(brokers, brokerpod.Broker{
-				Node: nodepool.Node{ID: int32(id)}, IsNew: state == 'N', Leaves: state == 'G', HasLoadBalancer: state == 'L' || state == 'G',
+				Node: nodepool.Node{ID: int32(id)}, IsNew: state == 'N', IsLeaving: state == 'G', HasLoadBalancer: state == 'L' || state == 'G',
 			})
 		}
 		review := brokerpod.ReviewListener(&apiv1.Kafka{}, loadBalancerListener(tc.configuration), brokers)
-		if ids, keys := review.MissingOf(func(int32) bool { return true }); !slices.Equal(ids, tc.want) || len(ids) > 0 && !slices.Equal(keys, []string{"internal"}) {
+		if ids, keys := review.MissingAnnotationsOf(func(int32) bool { return true }); !slices.Equal(ids, tc.want) || len(ids) > 0 && !slices.Equal(keys, []string{"internal"}) {
 			t.Errorf("%s: the brokers %v lack %q, want %v", name, ids, keys, tc.want)
 		}
 	}

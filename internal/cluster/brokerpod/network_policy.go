@@ -80,7 +80,7 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, internalPorts [
 		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcpPorts(unrestrictedPorts...)})
 	}
 	return &networkingv1.NetworkPolicy{
-		ObjectMeta: ClusterObject(kafka, NetworkPolicyName(kafka.Name)),
+		ObjectMeta: ObjectMetaForKafka(kafka, NetworkPolicyName(kafka.Name)),
 		Spec: networkingv1.NetworkPolicySpec{
 			PodSelector: metav1.LabelSelector{MatchLabels: podLabels(kafka.Name)},
 			PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress},

@@ -136,13 +136,13 @@ type Input struct {
 	ClusterID string
 	// ConfigurationHash is the hash of the node's configs whose change needs a restart.
 	ConfigurationHash string
-	// AssignsUsers is true if the platform assigns a range of user IDs to each namespace and rejects pods with other IDs, as
+	// PlatformAssignsUIDs is true if the platform assigns a range of user IDs to each namespace and rejects pods with other IDs, as
 	// OpenShift does.
-	AssignsUsers bool
+	PlatformAssignsUIDs bool
 	// AllowPrivileged is true if the pod does not have to meet the restricted Pod Security Standard.
 	AllowPrivileged bool
 	// Encryption is the stage that the node has reached in the switch to TLS between the nodes.
-	Encryption brokerconfig.Encryption
+	Encryption brokerconfig.EncryptionStage
 	// NeedsNodeAddress is true if the broker advertises the address of its Kubernetes node, which is known only after
 	// scheduling. Its config file then has a brokerconfig.NodePlaceholder.
 	NeedsNodeAddress bool

@@ -24,7 +24,7 @@ func DisruptionBudget(kafka *apiv1.Kafka, existingPods int) (*policyv1.PodDisrup
 
 func disruptionBudget(kafka *apiv1.Kafka, existingPods int, f *faultCollector) *policyv1.PodDisruptionBudget {
 	pdb := &policyv1.PodDisruptionBudget{
-		ObjectMeta: ClusterObject(kafka, BudgetName(kafka.Name)),
+		ObjectMeta: ObjectMetaForKafka(kafka, BudgetName(kafka.Name)),
 		Spec:       BudgetSpec(kafka.Name, existingPods, rolling.Evictions{Open: true}),
 	}
 	if t := kafka.Spec.Kafka.Template; t != nil && t.PodDisruptionBudget != nil {

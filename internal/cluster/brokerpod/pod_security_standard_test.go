@@ -27,7 +27,7 @@ func TestPodSecurityContextIsValidOnBothKubernetesAndOpenShift(t *testing.T) {
 		for platform, openShift := range map[string]bool{"Kubernetes": false, "OpenShift": true} {
 			in, _ := read(t, "plain")
 			in = changed(t, in, contexts, "")
-			in.AssignsUsers = openShift
+			in.PlatformAssignsUIDs = openShift
 			p := pod(t, in)
 			restricted := api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}
 			if result := policy.AggregateCheckResults(evaluator.EvaluatePod(restricted, &p.ObjectMeta, &p.Spec)); !result.Allowed {
@@ -132,7 +132,7 @@ func TestPodIsNotRestartedWhenSluiceRestrictsItsSecurityContext(t *testing.T) {
 	if brokerpod.Revision(with) != brokerpod.Revision(without) {
 		t.Error("the pods have different revisions")
 	}
-	in.AssignsUsers = true
+	in.PlatformAssignsUIDs = true
 	if brokerpod.Revision(pod(t, in)) != brokerpod.Revision(with) {
 		t.Error("on OpenShift the revision is another one")
 	}

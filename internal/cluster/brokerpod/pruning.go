@@ -7,13 +7,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// NotPruned returns the annotations plus the Argo CD options that keep an object from being pruned, deleted with its
+// WithArgoCDNoPrune returns the annotations plus the Argo CD options that keep an object from being pruned, deleted with its
 // Application, or shown as out of sync. Options that are already present keep their values.
 //
 // An object without an owner reference, such as a PVC, needs these options. With label tracking, Argo CD assigns the object
 // to the Application named in the label app.kubernetes.io/instance, which Sluice sets to the Kafka's name. An Application
 // with the same name as the Kafka would then prune the object, because the object is not in Git.
-func NotPruned(annotations map[string]string) map[string]string {
+func WithArgoCDNoPrune(annotations map[string]string) map[string]string {
 	return merge(annotations, map[string]string{
 		apiv1.AnnotationArgoSyncOptions: appendMissingOptions(annotations[apiv1.AnnotationArgoSyncOptions],
 			"Prune=false", "Delete=false"),

@@ -41,10 +41,10 @@ func computeRevision(pod *corev1.Pod) (string, error) {
 	return hex.EncodeToString(sum[:8]), nil
 }
 
-// Change describes the first difference between a node's old pod and its new pod, in terms of the Kafka or KafkaNodePool
+// DescribeChange describes the first difference between a node's old pod and its new pod, in terms of the Kafka or KafkaNodePool
 // field that causes it. configChange is the caller's description of the difference between the two config files, and is
 // returned if a changed config is the cause. Fields that the API server adds to a pod are ignored.
-func Change(oldPod, newPod *corev1.Pod, configChange string) string {
+func DescribeChange(oldPod, newPod *corev1.Pod, configChange string) string {
 	if len(oldPod.Spec.Containers) == 0 || len(newPod.Spec.Containers) == 0 {
 		return ""
 	}
@@ -80,7 +80,7 @@ func Change(oldPod, newPod *corev1.Pod, configChange string) string {
 
 // describeEncryptionChange describes a node's step in turning TLS between the nodes on or off, which takes several restarts.
 // The result is empty if the stage is unchanged.
-func describeEncryptionChange(oldStage, newStage brokerconfig.Encryption) string {
+func describeEncryptionChange(oldStage, newStage brokerconfig.EncryptionStage) string {
 	const stepCount = brokerconfig.Encrypted // the stages are numbered from 0, and this is the last stage
 	switch {
 	case newStage > oldStage:

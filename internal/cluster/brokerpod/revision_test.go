@@ -44,7 +44,7 @@ func TestPodRevisionChangesOnlyIfARestartIsNeeded(t *testing.T) {
 		"the status of both":              {kafka: `{status: {kafkaVersion: 4.3.1, clusterId: x}}`, pool: `{status: {nodeIds: [4]}}`, same: true},
 		"a cordon and other annotations":  {kafka: `{metadata: {annotations: {sluice.dev/cordon: "4"}}}`, same: true},
 		"a template of no other sort":     {kafka: `{spec: {kafka: {template: {podSet: {metadata: {labels: {a: b}}}}}}}`, same: true},
-		"the encryption between nodes":    {change: func(in *brokerpod.Input) { in.Encryption = brokerconfig.TemporaryOpened }},
+		"the encryption between nodes":    {change: func(in *brokerpod.Input) { in.Encryption = brokerconfig.TemporaryPortsOpen }},
 		"the first encrypted listener":    {kafka: `{spec: {kafka: {listeners: [{name: plain, port: 9092, type: internal, tls: true}]}}}`},
 		"a template that sets the stage":  {pool: `{spec: {template: {kafkaContainer: {env: [{name: KAFKA_ENCRYPTION, value: encrypted}]}}}}`, same: true},
 		"a Kafka's template that is none": {kafka: `{spec: {kafka: {template: {}}}}`, pool: `{spec: {template: {}}}`, same: true},
@@ -113,8 +113,10 @@ func TestRestartReasonNamesTheChangedKafkaOrPoolField(t *testing.T) {
 		"a volume":     {kafka: `{spec: {kafka: {template: {pod: {templatedVolumes: [{name: a, secret: {secretName: s}}]}}}}}`, want: "volume a was added"},
 		"a toleration": {pool: `{spec: {template: {pod: {tolerations: [{key: a}]}}}}`, want: ""},
 		"encryption before the option that follows from it": {
-			change: func(in *brokerpod.Input) { in.Encryption, in.ConfigurationHash = brokerconfig.TemporaryUsed, "other" },
-			want:   "the connections between nodes are being encrypted (step 2 of 5)",
+			change: func(in *brokerpod.Input) {
+				in.Encryption, in.ConfigurationHash = brokerconfig.ConnectsToTemporaryPorts, "other"
+			},
+			want: "the connections between nodes are being encrypted (step 2 of 5)",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,13 +127,13 @@ func TestRestartReasonNamesTheChangedKafkaOrPoolField(t *testing.T) {
 			if tc.change != nil {
 				tc.change(&next)
 			}
-			if got := brokerpod.Change(was, pod(t, next), option); got != tc.want {
+			if got := brokerpod.DescribeChange(was, pod(t, next), option); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 			defaulted := was.DeepCopy()
 			defaulted.Spec.Containers[0].TerminationMessagePath = "/dev/termination-log"
 			defaulted.Spec.Volumes = append(defaulted.Spec.Volumes, corev1.Volume{Name: "added"})
-			if got := brokerpod.Change(defaulted, pod(t, next), option); got != tc.want {
+			if got := brokerpod.DescribeChange(defaulted, pod(t, next), option); got != tc.want {
 				t.Errorf("with what the API server adds: got %q, want %q", got, tc.want)
 			}
 		})
@@ -142,13 +144,13 @@ func TestRestartReasonShowsTheProgressOfDisablingTLSBetweenNodes(t *testing.T) {
 	t.Parallel()
 	in, _ := read(t, "encrypted")
 	was := pod(t, in)
-	for stage, want := range map[brokerconfig.Encryption]string{
-		brokerconfig.Encrypted: "",
-		brokerconfig.PortsUsed: "the encryption of the connections between nodes is being removed (step 1 of 5)",
-		brokerconfig.Plain:     "the encryption of the connections between nodes is being removed (step 5 of 5)",
+	for stage, want := range map[brokerconfig.EncryptionStage]string{
+		brokerconfig.Encrypted:            "",
+		brokerconfig.ConnectsToUsualPorts: "the encryption of the connections between nodes is being removed (step 1 of 5)",
+		brokerconfig.Plain:                "the encryption of the connections between nodes is being removed (step 5 of 5)",
 	} {
 		in.Encryption = stage
-		if got := brokerpod.Change(was, pod(t, in), ""); got != want {
+		if got := brokerpod.DescribeChange(was, pod(t, in), ""); got != want {
 			t.Errorf("%s: got %q, want %q", stage, got, want)
 		}
 	}

@@ -235,7 +235,7 @@ func TestRecreatedPodDoesNotInheritThePermissionToFormatItsDisk(t *testing.T) {
 	in, _ := read(t, "controller")
 	running := pod(t, in)
 	running.Annotations["sluice.dev/start"] = "true"
-	if again := brokerpod.Recreated(running); again.Annotations["sluice.dev/start"] != "" {
+	if again := brokerpod.CopyForRecreation(running); again.Annotations["sluice.dev/start"] != "" {
 		t.Error("a recreated pod may format its disk")
 	}
 }

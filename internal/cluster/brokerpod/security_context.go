@@ -42,7 +42,7 @@ func defaultPodSecurityContext() *corev1.PodSecurityContext {
 // security contexts leave unset.
 func applySecurityDefaults(in Input, pod *corev1.Pod) {
 	podContext, containerContext := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
-	if in.AssignsUsers && !hasTemplateSecurityContext(in) {
+	if in.PlatformAssignsUIDs && !hasTemplateSecurityContext(in) {
 		podContext.RunAsUser, podContext.RunAsGroup, podContext.FSGroup = nil, nil, nil
 	}
 	if in.AllowPrivileged {
@@ -59,7 +59,7 @@ func applySecurityDefaults(in Input, pod *corev1.Pod) {
 	}
 	// runAsNonRoot is set only if the pod's user ID is known. The user of a custom image is not known: it may be root, or
 	// have a name but no numeric ID, and the kubelet would then refuse to start the container.
-	isUserKnown := in.AssignsUsers || containerContext.RunAsUser != nil || podContext.RunAsUser != nil
+	isUserKnown := in.PlatformAssignsUIDs || containerContext.RunAsUser != nil || podContext.RunAsUser != nil
 	if !isUserKnown && in.Kafka.Spec.Kafka.Image == "" {
 		runAsKafkaImageUser(podContext)
 		isUserKnown = true

@@ -65,7 +65,7 @@ func internalServices(kafka *apiv1.Kafka, f *faultCollector) []*corev1.Service {
 // is the user's template for the Service, or nil, and templateField is its name in spec.kafka.template.
 func clusterIPService(kafka *apiv1.Kafka, f *faultCollector, name, templateField string, t *apiv1.InternalServiceTemplate) *corev1.Service {
 	s := &corev1.Service{
-		ObjectMeta: ClusterObject(kafka, name),
+		ObjectMeta: ObjectMetaForKafka(kafka, name),
 		Spec: corev1.ServiceSpec{
 			Type:     corev1.ServiceTypeClusterIP,
 			Selector: podLabels(kafka.Name),

@@ -46,16 +46,16 @@ func (p Parts) OwnedBy(kafka *apiv1.Kafka) Parts {
 	return p
 }
 
-// AcceptedName is the name of the ControllerRevision that stores the parts of a pod.
-func AcceptedName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod) }
+// ControllerRevisionName is the name of the ControllerRevision that stores the parts of a pod.
+func ControllerRevisionName(pod *corev1.Pod) string { return pod.Name + "-" + Revision(pod) }
 
-// StoreAccepted returns a ControllerRevision that stores a node's last valid objects. number orders the copies of a node: the
+// EncodeControllerRevision returns a ControllerRevision that stores a node's last valid objects. number orders the copies of a node: the
 // latest has the highest number. The copy refers to Secrets by name, and has none of their contents.
 //
 // The copy must be protected, because anyone who could write the copy could have the operator create any pod in the
 // namespace. A ControllerRevision gives that protection: Kubernetes' edit and admin roles can read this kind, but not write
 // it (plugin/pkg/auth/authorizer/rbac/bootstrappolicy in Kubernetes' sources).
-func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
+func EncodeControllerRevision(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.ControllerRevision, error) {
 	if parts.ConfigMap != nil {
 		parts.ConfigMap = WithRack(parts.ConfigMap, nil) // the rack depends on where the pod is scheduled
 	}
@@ -65,7 +65,7 @@ func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.Contr
 	}
 	return &appsv1.ControllerRevision{
 		ObjectMeta: metav1.ObjectMeta{
-			Name:      AcceptedName(parts.Pod),
+			Name:      ControllerRevisionName(parts.Pod),
 			Namespace: kafka.Namespace,
 			Labels: merge(clusterLabels(kafka.Name), map[string]string{
 				apiv1.LabelPoolName: parts.Pod.Labels[apiv1.LabelPoolName],
@@ -78,9 +78,9 @@ func StoreAccepted(kafka *apiv1.Kafka, parts Parts, number int64) (*appsv1.Contr
 	}, nil
 }
 
-// ReadAccepted returns the parts that a ControllerRevision stores. Their namespace is set to that of the ControllerRevision,
+// DecodeControllerRevision returns the parts that a ControllerRevision stores. Their namespace is set to that of the ControllerRevision,
 // whatever the stored data says.
-func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
+func DecodeControllerRevision(r *appsv1.ControllerRevision) (Parts, error) {
 	var parts Parts
 	if err := json.Unmarshal(r.Data.Raw, &parts); err != nil {
 		return Parts{}, fmt.Errorf("reading ControllerRevision %s/%s: %w", r.Namespace, r.Name, err)
@@ -100,10 +100,10 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	return parts, nil
 }
 
-// Recreated returns a copy of a running pod that can be created again. Fields that admission webhooks added are kept, so that
+// CopyForRecreation returns a copy of a running pod that can be created again. Fields that admission webhooks added are kept, so that
 // the webhooks see that they have already changed the pod. The annotations that requested a restart or permitted formatting
 // the disk are removed, because they applied only to the running pod.
-func Recreated(running *corev1.Pod) *corev1.Pod {
+func CopyForRecreation(running *corev1.Pod) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: withoutServerFields(running.ObjectMeta), Spec: *running.Spec.DeepCopy()}
 	delete(pod.Annotations, apiv1.AnnotationManualRollingUpdate)
 	delete(pod.Annotations, apiv1.AnnotationStart) // "true" permits a controller to format an empty disk and start

@@ -29,14 +29,14 @@ func partsOf(t *testing.T) (brokerpod.Input, brokerpod.Parts) {
 func TestObjectsStoredInAControllerRevisionCanBeReadBack(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
-	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 7)
+	stored, err := brokerpod.EncodeControllerRevision(in.Kafka, parts, 7)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if stored.Name != brokerpod.AcceptedName(parts.Pod) || stored.Revision != 7 || len(stored.OwnerReferences) != 1 {
+	if stored.Name != brokerpod.ControllerRevisionName(parts.Pod) || stored.Revision != 7 || len(stored.OwnerReferences) != 1 {
 		t.Errorf("stored as %+v", stored.ObjectMeta)
 	}
-	got, err := brokerpod.ReadAccepted(stored)
+	got, err := brokerpod.DecodeControllerRevision(stored)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,11 +55,11 @@ func TestSavedPVCIsRestoredWithoutItsUIDAndResourceVersion(t *testing.T) {
 	in, parts := partsOf(t)
 	want := parts.Claims[0].DeepCopy()
 	parts.Claims[0].UID, parts.Claims[0].ResourceVersion = "a", "1"
-	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 1)
+	stored, err := brokerpod.EncodeControllerRevision(in.Kafka, parts, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := brokerpod.ReadAccepted(stored)
+	got, err := brokerpod.DecodeControllerRevision(stored)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,11 +72,11 @@ func TestObjectsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
 	parts.Pod.Namespace, parts.ConfigMap.Namespace, parts.Claims[0].Namespace = "kube-system", "kube-system", "kube-system"
-	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 1)
+	stored, err := brokerpod.EncodeControllerRevision(in.Kafka, parts, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := brokerpod.ReadAccepted(stored)
+	got, err := brokerpod.DecodeControllerRevision(stored)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestObjectsReadFromAControllerRevisionGetItsNamespace(t *testing.T) {
 		}
 	}
 	for _, data := range []string{"", "[]", "{}", `{"pod": 3}`} {
-		if _, err := brokerpod.ReadAccepted(&appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: []byte(data)}}); err == nil {
+		if _, err := brokerpod.DecodeControllerRevision(&appsv1.ControllerRevision{Data: runtime.RawExtension{Raw: []byte(data)}}); err == nil {
 			t.Errorf("%q was read", data)
 		}
 	}
@@ -102,7 +102,7 @@ func TestPodIsRecreatedWithoutItsOldUIDNodeNameAndStatus(t *testing.T) {
 	running.Spec.PreemptionPolicy = ptr.To(corev1.PreemptLowerPriority)
 	running.Spec.EphemeralContainers = []corev1.EphemeralContainer{{}}
 	running.Status.Phase = corev1.PodRunning
-	if diff := cmp.Diff(parts.Pod, brokerpod.Recreated(running)); diff != "" {
+	if diff := cmp.Diff(parts.Pod, brokerpod.CopyForRecreation(running)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }

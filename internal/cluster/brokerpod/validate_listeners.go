@@ -18,7 +18,7 @@ import (
 // less restricted than intended. It skips listeners that Sluice does not support, which the brokers do not open.
 func checkListeners(in Input, f *faultCollector) {
 	for i, l := range in.Kafka.Spec.Kafka.Listeners {
-		if brokerconfig.WhyClosed(l) != "" || l.Configuration == nil || len(l.Configuration.Raw) == 0 {
+		if brokerconfig.WhyUnsupported(l) != "" || l.Configuration == nil || len(l.Configuration.Raw) == 0 {
 			continue
 		}
 		path := f.kafkaField(in.Kafka, "listeners").index(i).child("configuration")
@@ -31,7 +31,7 @@ func checkListeners(in Input, f *faultCollector) {
 		// Check the advertised host and port templates by expanding them for a made-up node 0. A port out of range is not a
 		// fault here, because the formula may give valid ports for the real node IDs.
 		c.Brokers = nil
-		if _, err := c.Of(nodepool.Node{Pod: "pod-0"}); err != nil && !errors.Is(err, brokerconfig.ErrPortRange) {
+		if _, err := c.ForBroker(nodepool.Node{Pod: "pod-0"}); err != nil && !errors.Is(err, brokerconfig.ErrPortRange) {
 			path.report("%v", err)
 		}
 		checkListenerWideSettings(c, path)
@@ -67,7 +67,7 @@ func checkBrokerEntries(brokers []brokerconfig.BrokerConfiguration, path fieldRe
 // checkListenerWideSettings checks the settings that are not specific to one broker.
 func checkListenerWideSettings(c brokerconfig.ListenerConfiguration, path fieldRef) {
 	for i, name := range c.Bootstrap.AlternativeNames {
-		if !brokerconfig.IsCertificateName(name) {
+		if !brokerconfig.IsValidSubjectAltName(name) {
 			path.child("bootstrap").child("alternativeNames").index(i).report("must be a DNS name or an IP address, without a port")
 		}
 	}

@@ -15,8 +15,8 @@ const (
 	volumeTmp    = "sluice-tmp"
 )
 
-// IsOwnVolume reports whether a volume holds the node's config or its certificates, which Sluice provides.
-func IsOwnVolume(v corev1.Volume) bool { return v.Name == volumeConfig || v.Name == volumeTLS }
+// IsConfigOrTLSVolume reports whether a volume holds the node's config or its certificates, which Sluice provides.
+func IsConfigOrTLSVolume(v corev1.Volume) bool { return v.Name == volumeConfig || v.Name == volumeTLS }
 
 func volumeMounts(in Input) []corev1.VolumeMount {
 	var all []corev1.VolumeMount

@@ -55,14 +55,14 @@ func (cert *certificate) isFromCustomIssuer() bool { return cert.isForNode && !c
 // desiredIssuers returns the desired Issuers: a self-signed Issuer that signs the CAs, and one Issuer for each CA. A clients CA
 // without a key gets no Issuer.
 func (c *cluster) desiredIssuers(clientsCA *authority) []*certmanagerv1.Issuer {
-	selfSigned := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, selfSignedIssuerName(c.Kafka.Name))}
+	selfSigned := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, selfSignedIssuerName(c.Kafka.Name))}
 	selfSigned.Spec.SelfSigned = &certmanagerv1.SelfSignedIssuer{}
 	issuers := []*certmanagerv1.Issuer{selfSigned}
 	for _, name := range []string{clusterCAName(c.Kafka.Name), clientsCAName(c.Kafka.Name)} {
 		if name == clientsCA.name && clientsCA.cannotSign() {
 			continue
 		}
-		i := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, name)}
+		i := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, name)}
 		i.Spec.CA = &certmanagerv1.CAIssuer{SecretName: c.signingSecretName(name)}
 		issuers = append(issuers, i)
 	}
@@ -87,7 +87,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 	}
 	for _, n := range c.Nodes {
 		names, qualifiedNames := c.serverNames(n)
-		nodeCert := c.newCertificate(brokerpod.NodeObject(c.Kafka, n, n.Pod), brokerpod.NodeCertificate(n.Pod), clusterLifetime)
+		nodeCert := c.newCertificate(brokerpod.ObjectMetaForKafkaNode(c.Kafka, n, n.Pod), brokerpod.NodeCertSecretName(n.Pod), clusterLifetime)
 		c.setSubject(nodeCert, "node")
 		nodeCert.Spec.DNSNames = slices.Concat(names, []string{"localhost"})
 		nodeCert.Spec.Usages = append(nodeCert.Spec.Usages, certmanagerv1.UsageClientAuth, certmanagerv1.UsageServerAuth)
@@ -96,7 +96,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 		// them.
 		clientFacing := nodeCert
 		if c.usesCustomIssuer(n) {
-			clientFacing = c.newCertificate(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
+			clientFacing = c.newCertificate(brokerpod.ObjectMetaForKafkaNode(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertSecretName(n.Pod), lifetime{})
 			clientFacing.Spec.IssuerRef = cmmeta.IssuerReference{Name: c.customIssuer.Name, Kind: c.customIssuer.Kind, Group: c.customIssuer.Group}
 			clientFacing.Spec.DNSNames = qualifiedNames
 			clientFacing.Spec.CommonName = pickCommonName(clientFacing.Spec.DNSNames)
@@ -139,7 +139,7 @@ func (c *cluster) setSubject(cert *certmanagerv1.Certificate, role string) {
 }
 
 func (c *cluster) newClientCertificate(name, role, secret string, l lifetime) *certmanagerv1.Certificate {
-	client := c.newCertificate(brokerpod.ClusterObject(c.Kafka, name), secret, l)
+	client := c.newCertificate(brokerpod.ObjectMetaForKafka(c.Kafka, name), secret, l)
 	c.setSubject(client, role)
 	client.Spec.Usages = append(client.Spec.Usages, certmanagerv1.UsageClientAuth)
 	return client
@@ -148,7 +148,7 @@ func (c *cluster) newClientCertificate(name, role, secret string, l lifetime) *c
 // caCertificate returns the certificate of a generated CA. The CA keeps its key when it is renewed, so that clients can keep
 // using the CA certificate that they already have.
 func (c *cluster) caCertificate(name string, l lifetime) *certificate {
-	ca := c.newCertificate(brokerpod.ClusterObject(c.Kafka, name), issuedSecretName(name), l)
+	ca := c.newCertificate(brokerpod.ObjectMetaForKafka(c.Kafka, name), issuedSecretName(name), l)
 	c.setSubject(ca, strings.TrimPrefix(name, c.Kafka.Name+"-"))
 	ca.Spec.IssuerRef.Name, ca.Spec.IsCA = selfSignedIssuerName(c.Kafka.Name), true
 	ca.Spec.Usages = append(ca.Spec.Usages, certmanagerv1.UsageCertSign, certmanagerv1.UsageCRLSign)

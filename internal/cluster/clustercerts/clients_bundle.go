@@ -80,7 +80,7 @@ func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
 
 // isKeyOmitted reports whether the user has provided no key at all, as opposed to a key that cannot be used.
 func (c *cluster) isKeyOmitted(a *authority) bool {
-	return !c.hasPrivateKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
+	return !c.hasPrivateKey(a) && !slices.Contains(c.UnlabeledOrForeignSecrets, a.name)
 }
 
 // untrustedRootCAWarning warns about a root CA in the user's Secret that the brokers do not trust. See bottomCAs.

@@ -24,7 +24,7 @@ func (w *world) clientsIssuer() *certmanagerv1.Issuer {
 func (w *world) wantUsersOf(want ...string) {
 	w.t.Helper()
 	var got []string
-	for _, ca := range parseAll([]byte(w.trust.Data[brokerconfig.FileClientsCA])) {
+	for _, ca := range parseAll([]byte(w.trust.Data[brokerconfig.ClientsCAFile])) {
 		got = append(got, ca.Subject.CommonName)
 	}
 	slices.Sort(got)

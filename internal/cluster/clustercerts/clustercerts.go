@@ -30,22 +30,22 @@ type Input struct {
 	Certificates map[string]*certmanagerv1.Certificate
 	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
-	// UnreadSecrets lists the Secrets from NamesOfCAs that exist but were not read, because they lack the cluster's labels
+	// UnlabeledOrForeignSecrets lists the Secrets from CASecretNames that exist but were not read, because they lack the cluster's labels
 	// or have another owner.
-	UnreadSecrets []string
+	UnlabeledOrForeignSecrets []string
 	// IssuerCA is the Secret in which the user provides the CA of the custom issuer, or nil if there is none. A custom
 	// issuer is a cert-manager issuer that the user names in the Kafka to sign the certificates that brokers present to
 	// clients.
 	IssuerCA *corev1.Secret
-	// Trust is the ConfigMap with the trusted CAs; nil if there is none.
-	Trust *corev1.ConfigMap
+	// TrustedCAsConfigMap is the ConfigMap with the trusted CAs; nil if there is none.
+	TrustedCAsConfigMap *corev1.ConfigMap
 	// NoCertManager is true if cert-manager is not installed.
 	NoCertManager bool
 	// ListenerCertificates lists the listeners for which the user provides a certificate.
 	ListenerCertificates []ListenerCertificate
-	// CanStartPlain is true if the cluster could start without TLS: it has never run, and nothing in its Kafka resource
+	// ClusterCanStartWithoutTLS is true if the cluster could start without TLS: it has never run, and nothing in its Kafka resource
 	// needs certificates.
-	CanStartPlain bool
+	ClusterCanStartWithoutTLS bool
 	// NodesReady is true if all pods are ready, which implies that the kubelets keep the pods' volumes up to date.
 	NodesReady bool
 	// Mounted is the set of the Secrets that pods mount, by name.
@@ -111,8 +111,8 @@ func Decide(in Input) Decision {
 	c := &cluster{Input: in}
 	c.customIssuer, c.customIssuerErr = brokerconfig.IssuerOf(in.Kafka)
 	c.isUserProvided = map[string]bool{}
-	for name, trustFile := range map[string]string{clusterCAName(in.Kafka.Name): brokerconfig.FileClusterCA,
-		clientsCAName(in.Kafka.Name): brokerconfig.FileClientsCA} {
+	for name, trustFile := range map[string]string{clusterCAName(in.Kafka.Name): brokerconfig.ClusterCAFile,
+		clientsCAName(in.Kafka.Name): brokerconfig.ClientsCAFile} {
 		c.isUserProvided[name] = c.detectUserProvidedCA(name, trustFile)
 	}
 	c.certificates = c.desiredCertificates()
@@ -161,9 +161,9 @@ func Decide(in Input) Decision {
 	return d
 }
 
-// NamesOfCAs returns the names of the Secrets with the keys and certificates of a cluster's CAs. Strimzi uses the same
+// CASecretNames returns the names of the Secrets with the keys and certificates of a cluster's CAs. Strimzi uses the same
 // names.
-func NamesOfCAs(cluster string) []string {
+func CASecretNames(cluster string) []string {
 	clusterCA, clientsCA := clusterCAName(cluster), clientsCAName(cluster)
 	return []string{clusterCA, caCertSecretName(clusterCA), clientsCA, caCertSecretName(clientsCA)}
 }

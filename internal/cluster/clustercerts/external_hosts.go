@@ -66,9 +66,9 @@ func (c *cluster) externalHostCoverage() map[int32]bool {
 	}
 	covers := map[int32]bool{}
 	for _, n := range c.Nodes {
-		summary := bySecret[brokerpod.NodeCertificate(n.Pod)]
+		summary := bySecret[brokerpod.NodeCertSecretName(n.Pod)]
 		if c.usesCustomIssuer(n) {
-			summary = bySecret[brokerpod.ListenerCertificate(n.Pod)]
+			summary = bySecret[brokerpod.ListenerCertSecretName(n.Pod)]
 		}
 		covers[n.ID] = !slices.ContainsFunc(c.externalHosts(n), func(host string) bool { return summary == nil || !summary.hasHost(host) })
 	}

@@ -52,7 +52,7 @@ func faults() map[string]func(w *world) {
 		},
 		"trust garbled": func(w *world) {
 			w.trust = w.trust.DeepCopy()
-			w.trust.Data[brokerconfig.FileClusterCA] = "no"
+			w.trust.Data[brokerconfig.ClusterCAFile] = "no"
 			w.changed = true
 		},
 		"operator stops":     func(w *world) { w.operatorStops = w.now.Add(time.Duration(w.random.IntN(10)) * time.Minute) },

@@ -42,8 +42,8 @@ func TestMaliciousSecretContentsCauseNeitherSlowReconciliationNorHugeSecrets(t *
 				}
 				in.Secrets[secret] = s
 			}
-			in.Trust = in.Trust.DeepCopy()
-			in.Trust.Data[brokerconfig.FileClusterCA] = string(data)
+			in.TrustedCAsConfigMap = in.TrustedCAsConfigMap.DeepCopy()
+			in.TrustedCAsConfigMap.Data[brokerconfig.ClusterCAFile] = string(data)
 			began, size := time.Now(), 0
 			for _, o := range clustercerts.Decide(in).Objects {
 				if s, ok := o.(*corev1.Secret); ok {

@@ -49,7 +49,7 @@ func TestCustomIssuerSignsOnlyTheCertificatesThatClientsSee(t *testing.T) {
 	if len(published) != 2 || !published[0].Equal(corporate) {
 		t.Errorf("clients get %d CAs; want that of the issuer, then that of the cluster", len(published))
 	}
-	if has([]byte(w.trust.Data[brokerconfig.FileClusterCA]), corporate) || has([]byte(w.trust.Data[brokerconfig.FileClientsCA]), corporate) {
+	if has([]byte(w.trust.Data[brokerconfig.ClusterCAFile]), corporate) || has([]byte(w.trust.Data[brokerconfig.ClientsCAFile]), corporate) {
 		t.Error("the nodes trust the CA of the issuer")
 	}
 

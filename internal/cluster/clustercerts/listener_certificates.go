@@ -38,7 +38,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 	d.ListenerChains = map[string]string{}
 	unused := maps.Clone(c.Secrets)
 	for _, l := range c.ListenerCertificates {
-		name := brokerpod.CopiedCertificate(c.Kafka.Name, l.Listener.Port)
+		name := brokerpod.CopiedCertSecretName(c.Kafka.Name, l.Listener.Port)
 		delete(unused, name)
 		combined, err := l.combinedPEM(c.Now)
 		if err != nil {
@@ -52,7 +52,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 			continue
 		}
 		d.Objects = append(d.Objects, &corev1.Secret{
-			ObjectMeta: brokerpod.ClusterObject(c.Kafka, name), Data: map[string][]byte{certmanagerv1.CertificateOutputFormatCombinedPEMKey: combined},
+			ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, name), Data: map[string][]byte{certmanagerv1.CertificateOutputFormatCombinedPEMKey: combined},
 		})
 		d.ListenerChains[l.Listener.Name] = string(encodeCertificates(chain...))
 		d.FirstExpiry = earlier(d.FirstExpiry, earliestExpiry(chain))
@@ -60,7 +60,7 @@ func (c *cluster) copyListenerCertificates(d *Decision) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		// A copy is deleted only while all pods are ready, because a missing pod may be recreated with its previous mounts.
-		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.hasSluiceLabels(unused[name]) && !c.Mounted[name] && c.NodesReady {
+		if brokerpod.IsCopiedCertSecretName(c.Kafka.Name, name) && c.hasSluiceLabels(unused[name]) && !c.Mounted[name] && c.NodesReady {
 			d.Unused = append(d.Unused, unused[name])
 		}
 	}
@@ -98,7 +98,7 @@ func (c *cluster) listenerWarnings(l ListenerCertificate, chain []*x509.Certific
 	if len(uncoveredHosts) > 0 {
 		warnings = append(warnings, Warning{reasonInvalidListenerCertificate,
 			fmt.Sprintf("%s is not valid for %s, so clients that verify host names refuse it: set advertisedHost, or %s",
-				subject, words.List(uncoveredHosts, words.Few), fix)})
+				subject, words.List(uncoveredHosts, words.DefaultListLimit), fix)})
 	}
 	return warnings
 }

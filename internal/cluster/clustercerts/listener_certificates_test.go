@@ -29,7 +29,7 @@ func TestListenerKeepsItsCertificateIfTheUserProvidedSecretBecomesInvalid(t *tes
 	listener := apiv1.KafkaListener{Name: "own", Port: 9094, TLS: true, Configuration: &apiextensionsv1.JSON{
 		Raw: []byte(`{"brokerCertChainAndKey": {"secretName": "own", "certificate": "crt", "key": "key"}}`),
 	}}
-	in, name := clustercerts.Input{Kafka: kafka("c"), Secrets: map[string]*corev1.Secret{}, NodesReady: true}, brokerpod.CopiedCertificate("c", 9094)
+	in, name := clustercerts.Input{Kafka: kafka("c"), Secrets: map[string]*corev1.Secret{}, NodesReady: true}, brokerpod.CopiedCertSecretName("c", 9094)
 	for i, step := range []struct {
 		secret  *corev1.Secret
 		host    string

@@ -48,7 +48,7 @@ func (m *member) update() {
 		return
 	}
 	m.updateAt = m.now.Add(time.Duration(m.random.IntN(115)) * time.Second)
-	secret, key := brokerpod.NodeCertificate(m.name), certmanagerv1.CertificateOutputFormatCombinedPEMKey
+	secret, key := brokerpod.NodeCertSecretName(m.name), certmanagerv1.CertificateOutputFormatCombinedPEMKey
 	if m.name == operator {
 		secret, key, m.updateAt = brokerpod.OperatorCertificate(m.kafka.Name), corev1.TLSCertKey, m.now
 	}
@@ -57,7 +57,7 @@ func (m *member) update() {
 		s = &corev1.Secret{Data: map[string][]byte{key: m.pair}}
 	}
 	if s != nil && m.trust != nil && len(s.Data[key]) > 0 {
-		bundle, exists := m.trust.Data[brokerconfig.FileClusterCA]
+		bundle, exists := m.trust.Data[brokerconfig.ClusterCAFile]
 		if exists && (m.isDown() || bundle != m.bundle || !bytes.Equal(m.pair, s.Data[key])) {
 			m.bundle, m.pair = bundle, s.Data[key]
 			m.load()

@@ -68,7 +68,7 @@ func (c *cluster) omitNewHosts(group []*certificate) {
 func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certificate, caDescription string) Warning {
 	subject := "the name constraints of " + caDescription + " forbid "
 	if cert := c.firstCertIfAllHaveForbiddenHosts(group); cert != nil {
-		return Warning{reasonNamesForbidden, subject + words.List(hostsForbiddenBy(cert.chain, hostsIn(cert.live)), words.Few) +
+		return Warning{reasonNamesForbidden, subject + words.List(hostsForbiddenBy(cert.chain, hostsIn(cert.live)), words.DefaultListLimit) +
 			", so clients that check the constraints reject the nodes' certificates. When no client uses these names, " +
 			"delete one Certificate, and Sluice then removes the names from the certificates of all nodes: " +
 			words.Kubectl("delete", "certificate", []string{cert.live.Name}, c.Kafka.Namespace)}
@@ -96,7 +96,7 @@ func (c *cluster) removeForbiddenHosts(group []*certificate, chain []*x509.Certi
 	}
 	slices.Sort(neededByClients)
 	c.forbiddenHosts = append(c.forbiddenHosts, neededByClients...)
-	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(neededByClients), words.Few) +
+	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(neededByClients), words.DefaultListLimit) +
 		", so clients cannot verify the nodes at these addresses: use a CA that permits them, or choose other addresses " +
 		"with the listener's preferredNodePortAddressType or advertisedHostTemplate"}
 }

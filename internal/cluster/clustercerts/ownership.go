@@ -28,7 +28,7 @@ func (c *cluster) secretsToAdopt() []*corev1.Secret {
 			continue
 		}
 		s = s.DeepCopy()
-		owner := brokerpod.ClusterObject(c.Kafka, s.Name).OwnerReferences[0]
+		owner := brokerpod.ObjectMetaForKafka(c.Kafka, s.Name).OwnerReferences[0]
 		// An object can have only one controller, and cert-manager may later add the Certificate as the controller.
 		owner.Controller = nil
 		s.OwnerReferences = append(s.OwnerReferences, owner)
@@ -75,8 +75,8 @@ func (c *cluster) neededSecrets() map[string]bool {
 		}
 	}
 	for _, n := range c.Nodes {
-		listenerSecret := brokerpod.ListenerCertificate(n.Pod)
-		needed[brokerpod.NodeCertificate(n.Pod)] = true
+		listenerSecret := brokerpod.ListenerCertSecretName(n.Pod)
+		needed[brokerpod.NodeCertSecretName(n.Pod)] = true
 		needed[listenerSecret] = c.customIssuer != nil || c.customIssuerErr != nil || c.Mounted[listenerSecret] || !c.NodesReady
 	}
 	return needed

@@ -49,7 +49,7 @@ func (c *cluster) signingSecret(a *authority) *corev1.Secret {
 	if a.desiredSigner == nil {
 		return nil
 	}
-	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, c.signingSecretName(a.name)), Data: map[string][]byte{
+	s := &corev1.Secret{ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, c.signingSecretName(a.name)), Data: map[string][]byte{
 		corev1.TLSCertKey: encodeCertificates(a.desiredSigner.chain()...), corev1.TLSPrivateKeyKey: a.desiredSigner.key,
 	}}
 	if a.isClusterCA() {
@@ -62,7 +62,7 @@ func (c *cluster) signingSecret(a *authority) *corev1.Secret {
 	c.setGeneration(s, annotationKeyGeneration, entryCAKey)
 	if live := c.Secrets[s.Name]; live != nil && len(live.OwnerReferences) == 0 {
 		// The existing Secret has no owner because the user chose to keep the CA, so it must not be deleted with the Kafka.
-		s.OwnerReferences, s.Annotations = nil, brokerpod.NotPruned(s.Annotations)
+		s.OwnerReferences, s.Annotations = nil, brokerpod.WithArgoCDNoPrune(s.Annotations)
 	}
 	return s
 }
@@ -108,7 +108,7 @@ func (c *cluster) publishedClientsCASecret(a *authority) *corev1.Secret {
 // publishedSecret builds the Secret <CA name>-cert with the given CAs, both in PEM form and in a PKCS #12 trust store. The
 // entry ca.crt gets primaryPEM, which begins with the first CA. Each further CA gets an entry of its own.
 func (c *cluster) publishedSecret(a *authority, cas []*x509.Certificate, primaryPEM []byte) *corev1.Secret {
-	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, caCertSecretName(a.name)),
+	s := &corev1.Secret{ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, caCertSecretName(a.name)),
 		Data: map[string][]byte{entryCACert: primaryPEM}}
 	entries := make([]pkcs12.TrustStoreEntry, 0, len(cas))
 	for i, ca := range cas {
@@ -204,7 +204,7 @@ func (c *cluster) customIssuerCAs() []*x509.Certificate {
 	var found []*x509.Certificate
 	seenBundles := map[string]bool{}
 	for _, n := range c.Nodes {
-		secret := brokerpod.ListenerCertificate(n.Pod)
+		secret := brokerpod.ListenerCertSecretName(n.Pod)
 		if c.customIssuer == nil && !c.Mounted[secret] {
 			continue
 		}

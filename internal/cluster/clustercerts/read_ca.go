@@ -19,7 +19,7 @@ import (
 // The CAs that may have to stay trusted (trustCandidates) are read from the Secret with the CA's signing key. The list in the
 // trust ConfigMap (currentTrust) is used only if that Secret is lost, because more people can write ConfigMaps than Secrets.
 func (c *cluster) observeClusterCA() *authority {
-	a := c.observeAuthority(clusterCAName(c.Kafka.Name), brokerconfig.FileClusterCA)
+	a := c.observeAuthority(clusterCAName(c.Kafka.Name), brokerconfig.ClusterCAFile)
 	a.trustCandidates = readCertificates(c.secretData(c.signingSecretName(a.name), entryTrustedCAs))
 	if len(a.trustCandidates) == 0 {
 		a.trustCandidates = a.currentTrust
@@ -60,7 +60,7 @@ func (c *cluster) recoverIssuingCAs() []*x509.Certificate {
 // administrator deletes the Secret <cluster>-clients-ca-cert, which stores the old CAs. The Secret is then recreated without
 // them.
 func (c *cluster) observeClientsCA() *authority {
-	a := c.observeAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
+	a := c.observeAuthority(clientsCAName(c.Kafka.Name), brokerconfig.ClientsCAFile)
 	c.readClientsBundle(a)
 	if a.isUserProvided && a.providedKeyPair == nil {
 		c.observeCAWithoutPrivateKey(a)
@@ -86,9 +86,9 @@ func (c *cluster) observeClientsCA() *authority {
 // observeAuthority reads the state that both CAs have in common. trustFile is the CA's entry in the trust ConfigMap.
 func (c *cluster) observeAuthority(name, trustFile string) *authority {
 	a := &authority{name: name, trustFile: trustFile, isUserProvided: c.isUserProvided[name], currentTrust: c.currentlyTrustedCAs(trustFile)}
-	if c.Trust != nil {
-		a.newCATrustedSince, a.oldCAUnusedSince = c.Trust.Annotations[annotationNewCATrustedSince+trustFile],
-			c.Trust.Annotations[annotationOldCAUnusedSince+trustFile]
+	if c.TrustedCAsConfigMap != nil {
+		a.newCATrustedSince, a.oldCAUnusedSince = c.TrustedCAsConfigMap.Annotations[annotationNewCATrustedSince+trustFile],
+			c.TrustedCAsConfigMap.Annotations[annotationOldCAUnusedSince+trustFile]
 	}
 	if a.isUserProvided {
 		c.observeUserProvidedCA(a)
@@ -107,10 +107,10 @@ func (c *cluster) observeAuthority(name, trustFile string) *authority {
 
 // currentlyTrustedCAs returns the CAs that the nodes currently trust, from the given entry of the trust ConfigMap.
 func (c *cluster) currentlyTrustedCAs(trustFile string) []*x509.Certificate {
-	if c.Trust == nil {
+	if c.TrustedCAsConfigMap == nil {
 		return nil
 	}
-	return readCertificates([]byte(c.Trust.Data[trustFile]))
+	return readCertificates([]byte(c.TrustedCAsConfigMap.Data[trustFile]))
 }
 
 // readKeyPair returns the CA in the tls.crt and tls.key entries of a Secret, or nil if that CA cannot sign.

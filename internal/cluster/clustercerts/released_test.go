@@ -28,7 +28,7 @@ func TestOwnerReferencesFromOlderOperatorsAreRemovedFromUserProvidedCASecrets(t 
 			t.Errorf("the entries of Secret %s changed", before.Name)
 		}
 	}
-	for _, name := range clustercerts.NamesOfCAs("shop") {
+	for _, name := range clustercerts.CASecretNames("shop") {
 		if s := w.secrets[name]; len(s.OwnerReferences) > 0 || isPruned(s) {
 			t.Errorf("Secret %s can be deleted: owners %v, annotations %v", name, s.OwnerReferences, s.Annotations)
 		}
@@ -37,7 +37,7 @@ func TestOwnerReferencesFromOlderOperatorsAreRemovedFromUserProvidedCASecrets(t 
 		t.Errorf("%d Secrets are changed again", n)
 	}
 	ca := parseAll(w.secrets["shop-cluster-ca"].Data[corev1.TLSCertKey])[0]
-	w.wantTrusted(brokerconfig.FileClusterCA, ca)
+	w.wantTrusted(brokerconfig.ClusterCAFile, ca)
 	w.wantWarning("")
 	w.skip(350)
 	w.wantServedFor(ca, w.now)
@@ -57,5 +57,5 @@ func TestNewPrivateKeyIsUsedEvenIfAnOlderSluiceLeftACopyOfTheOldKey(t *testing.T
 	w.secrets["shop-cluster-ca"].Data["ca.key"], w.secrets["shop-cluster-ca-cert"].Data["ca.crt"] = encodeKey(next.key), next.chain
 	w.pass(3 * time.Minute)
 	w.wantServedFor(next.Certificate, w.now)
-	w.wantTrusted(brokerconfig.FileClusterCA, next.Certificate)
+	w.wantTrusted(brokerconfig.ClusterCAFile, next.Certificate)
 }

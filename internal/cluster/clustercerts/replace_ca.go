@@ -70,8 +70,8 @@ type authority struct {
 	newCATrustedSince, oldCAUnusedSince string
 }
 
-func (a *authority) isClusterCA() bool { return a.trustFile == brokerconfig.FileClusterCA }
-func (a *authority) isClientsCA() bool { return a.trustFile == brokerconfig.FileClientsCA }
+func (a *authority) isClusterCA() bool { return a.trustFile == brokerconfig.ClusterCAFile }
+func (a *authority) isClientsCA() bool { return a.trustFile == brokerconfig.ClientsCAFile }
 
 // nodesReceiveUpdates reports whether the kubelets are able to update the certificate volume of every node. That requires
 // ready pods, and a certificate for every node, because a kubelet updates no part of a volume while one of its Secrets is

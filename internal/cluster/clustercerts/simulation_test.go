@@ -125,7 +125,7 @@ func TestNewCAKeyIsTrustedBeforeItSigns(t *testing.T) {
 			t.Errorf("the nodes trust %d CAs at first", n)
 		}
 		w.checkConverged()
-		if has([]byte(w.trust.Data[brokerconfig.FileClusterCA]), old) {
+		if has([]byte(w.trust.Data[brokerconfig.ClusterCAFile]), old) {
 			t.Error("the nodes still trust the old CA")
 		}
 	}
@@ -138,7 +138,7 @@ func TestForeignCAAddedToTheConfigMapOfTrustedCAsIsRemoved(t *testing.T) {
 	w.pass(10 * time.Minute)
 	hostile := corporateIssuer(w)
 	w.trust = w.trust.DeepCopy()
-	for _, file := range []string{brokerconfig.FileClusterCA, brokerconfig.FileClientsCA} {
+	for _, file := range []string{brokerconfig.ClusterCAFile, brokerconfig.ClientsCAFile} {
 		w.trust.Data[file] += string(w.secrets["corporate"].Data[corev1.TLSCertKey])
 	}
 	for _, o := range clustercerts.Decide(w.input()).Objects {
@@ -188,7 +188,7 @@ func TestNodesAcceptEachOtherDuringFrequentRenewals(t *testing.T) {
 	if n := w.trustedCAs(); n != 1 {
 		t.Errorf("the nodes trust %d CAs", n)
 	}
-	if n := len(parseAll([]byte(w.trust.Data[brokerconfig.FileClientsCA]))); n != 2 {
+	if n := len(parseAll([]byte(w.trust.Data[brokerconfig.ClientsCAFile]))); n != 2 {
 		t.Errorf("the brokers trust %d CAs of clients, and users have certificates of two", n)
 	}
 }
@@ -220,7 +220,7 @@ func TestBrokersTrustAReplacedCAUntilItsCertificateSecretIsDeleted(t *testing.T)
 	w.pass(5 * time.Minute)
 	w.replaceKey("shop-clients-ca")
 	w.pass(time.Hour)
-	trusted := func() int { return len(parseAll([]byte(w.trust.Data[brokerconfig.FileClientsCA]))) }
+	trusted := func() int { return len(parseAll([]byte(w.trust.Data[brokerconfig.ClientsCAFile]))) }
 	if n := trusted(); n != 2 {
 		t.Errorf("the brokers trust %d CAs of clients; want the old one, too", n)
 	}

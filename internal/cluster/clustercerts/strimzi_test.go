@@ -61,10 +61,10 @@ func TestSluiceKeepsTheExistingCAWhenItTakesOverFromStrimzi(t *testing.T) {
 
 	w.now = w.now.AddDate(0, 0, 3)
 	w.pass(time.Hour)
-	if has([]byte(w.trust.Data[brokerconfig.FileClusterCA]), cluster) {
+	if has([]byte(w.trust.Data[brokerconfig.ClusterCAFile]), cluster) {
 		t.Error("Strimzi's CA was not replaced before it expires")
 	}
-	if !has([]byte(w.trust.Data[brokerconfig.FileClientsCA]), clients) {
+	if !has([]byte(w.trust.Data[brokerconfig.ClientsCAFile]), clients) {
 		t.Error("the brokers refuse users with certificates of Strimzi's CA")
 	}
 	if got := parseAll(w.secrets["shop-clients-ca-cert"].Data["ca.crt"]); len(got) != 1 || got[0].Equal(clients) {

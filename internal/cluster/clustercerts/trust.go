@@ -11,9 +11,9 @@ import (
 // certificate.
 const cliClientConfig = `security.protocol=SSL
 ssl.truststore.type=PEM
-ssl.truststore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileClusterCA + `
+ssl.truststore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.ClusterCAFile + `
 ssl.keystore.type=PEM
-ssl.keystore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.FileNode + `
+ssl.keystore.location=` + brokerconfig.TLSDir + "/" + brokerconfig.NodeCertificateFile + `
 `
 
 // Prefixes of two annotations that time the replacement of a CA: since when the nodes have been able to load the new CA, and
@@ -30,9 +30,9 @@ const (
 // result is nil, which leaves an existing ConfigMap unchanged.
 func (c *cluster) trustConfigMap(authorities ...*authority) *corev1.ConfigMap {
 	trust := &corev1.ConfigMap{
-		ObjectMeta: brokerpod.ClusterObject(c.Kafka, brokerpod.TrustConfigMapName(c.Kafka.Name)),
-		Data:       map[string]string{brokerconfig.FileClient: cliClientConfig},
-		BinaryData: map[string][]byte{brokerconfig.EngineFactory + ".class": brokerpod.EngineFactoryClass},
+		ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, brokerpod.TrustConfigMapName(c.Kafka.Name)),
+		Data:       map[string]string{brokerconfig.ClientPropertiesFile: cliClientConfig},
+		BinaryData: map[string][]byte{brokerconfig.SSLEngineFactoryClassName + ".class": brokerpod.EngineFactoryClass},
 	}
 	trust.Annotations = map[string]string{}
 	for _, a := range authorities {

@@ -25,9 +25,9 @@ import (
 // userCACopySecretName returns the name of the Secret that holds the operator's copy of a user-provided CA.
 func userCACopySecretName(ca string) string { return ca + "-signing" }
 
-// DeclaresCA reports whether a Kafka declares the CA that a Secret belongs to as user-provided, by setting
-// generateCertificateAuthority to false. secret is one of the names from NamesOfCAs.
-func DeclaresCA(k *apiv1.Kafka, secret string) bool {
+// DeclaresUserProvidedCA reports whether a Kafka declares the CA that a Secret belongs to as user-provided, by setting
+// generateCertificateAuthority to false. secret is one of the names from CASecretNames.
+func DeclaresUserProvidedCA(k *apiv1.Kafka, secret string) bool {
 	spec := k.Spec.ClusterCA
 	if name := clientsCAName(k.Name); secret == name || secret == caCertSecretName(name) {
 		spec = k.Spec.ClientsCA
@@ -47,7 +47,7 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 //     declared, a root CA with a subject that Sluice does not request. This case also covers Secrets that an older version of
 //     the operator has written.
 func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
-	declared, published := DeclaresCA(c.Kafka, name), caCertSecretName(name)
+	declared, published := DeclaresUserProvidedCA(c.Kafka, name), caCertSecretName(name)
 	if c.Secrets[userCACopySecretName(name)] != nil ||
 		declared && (c.isUserWrittenSecret(name) || c.isUserWrittenSecret(published) || !c.hasGeneratedCA(name, trustFile)) {
 		return true
@@ -62,7 +62,7 @@ func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
 		}
 		// The certificate counts if the user wrote the published Secret, or if it matches the private key in ca.key. A
 		// declared clients CA needs no matching key, because brokers need only its certificate.
-		needsNoKey := declared && trustFile == brokerconfig.FileClientsCA
+		needsNoKey := declared && trustFile == brokerconfig.ClientsCAFile
 		return c.isUserWrittenSecret(published) || needsNoKey || c.pairWithUserKey(ca, name) != nil
 	})
 }
@@ -143,7 +143,7 @@ func (c *cluster) secretsToDisown(authorities ...*authority) []*corev1.Secret {
 			}
 			s := live.DeepCopy()
 			s.OwnerReferences = slices.DeleteFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool { return o.Kind == apiv1.KindKafka })
-			s.Annotations = brokerpod.NotPruned(s.Annotations)
+			s.Annotations = brokerpod.WithArgoCDNoPrune(s.Annotations)
 			if len(s.OwnerReferences) != len(live.OwnerReferences) || !maps.Equal(s.Annotations, live.Annotations) {
 				disowned = append(disowned, s)
 			}

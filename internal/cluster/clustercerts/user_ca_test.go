@@ -132,8 +132,8 @@ func TestUserProvidedCAKeepsItsChainAndCanBeRenewed(t *testing.T) {
 		t.Error("the status lacks the root")
 	}
 	// The parent CAs sign for the whole company, so the nodes must not trust them.
-	w.wantTrusted(brokerconfig.FileClusterCA, ca.Certificate)
-	w.wantTrusted(brokerconfig.FileClientsCA, users.Certificate)
+	w.wantTrusted(brokerconfig.ClusterCAFile, ca.Certificate)
+	w.wantTrusted(brokerconfig.ClientsCAFile, users.Certificate)
 
 	w.skip(360)
 	w.wantServedFor(root.Certificate, w.now)
@@ -147,7 +147,7 @@ func TestUserProvidedCAKeepsItsChainAndCanBeRenewed(t *testing.T) {
 	unchanged = w.bring("shop-cluster-ca", ca.key, slices.Concat(ca.chain, renewed.chain))
 	w.pass(15 * time.Minute)
 	w.wantServedFor(root.Certificate, ca.NotAfter.Add(time.Hour))
-	w.wantTrusted(brokerconfig.FileClusterCA, renewed.Certificate)
+	w.wantTrusted(brokerconfig.ClusterCAFile, renewed.Certificate)
 	w.wantWarning("")
 	if n := len(w.decision.Reissue); n > 0 {
 		t.Errorf("%d certificates are still issued again", n)
@@ -180,7 +180,7 @@ func TestUserCanReplaceTheCAWithoutNodesRejectingEachOther(t *testing.T) {
 			w.wantWarning("your own CA in Secret shop-cluster-ca has changed")
 			w.pass(20 * time.Minute)
 			w.wantServedFor(next.Certificate, w.now)
-			w.wantTrusted(brokerconfig.FileClusterCA, next.Certificate)
+			w.wantTrusted(brokerconfig.ClusterCAFile, next.Certificate)
 			w.wantWarning("")
 			unchanged()
 		})
@@ -215,7 +215,7 @@ func TestDamagedUserProvidedCAIsNotReplaced(t *testing.T) {
 			key, published := w.secrets["shop-cluster-ca"], w.secrets["shop-cluster-ca-cert"]
 			w.changed = true
 			w.pass(2 * time.Minute)
-			w.wantTrusted(brokerconfig.FileClusterCA, ca.Certificate)
+			w.wantTrusted(brokerconfig.ClusterCAFile, ca.Certificate)
 			w.skip(100)
 			w.wantServedFor(root.Certificate, w.now)
 			w.wantWarning(tc.want)
@@ -259,7 +259,7 @@ func TestNewClusterWaitsForTheSecretsOfAUserProvidedCA(t *testing.T) {
 	}
 
 	in := w.input()
-	in.UnreadSecrets = []string{"shop-cluster-ca", "shop-cluster-ca-cert"}
+	in.UnlabeledOrForeignSecrets = []string{"shop-cluster-ca", "shop-cluster-ca-cert"}
 	w.decision = clustercerts.Decide(in)
 	w.wantWarning("no other Kafka owns: run kubectl label secret shop-cluster-ca shop-cluster-ca-cert -n sales strimzi.io/kind=Kafka strimzi.io/cluster=shop")
 
@@ -289,7 +289,7 @@ func TestRunningClusterKeepsItsGeneratedCAsUntilTheUserProvidesOthers(t *testing
 	if !maps.Equal(secrets, w.secrets) || trust != w.trust {
 		t.Error("a Secret or the trusted CAs were written")
 	}
-	for _, name := range clustercerts.NamesOfCAs("shop") {
+	for _, name := range clustercerts.CASecretNames("shop") {
 		delete(w.secrets, name)
 	}
 	w.skip(100)

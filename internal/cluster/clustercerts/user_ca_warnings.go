@@ -29,7 +29,7 @@ func LabelCommand(k *apiv1.Kafka, secrets []string) string {
 func (c *cluster) userCAWarnings(a *authority) []Warning {
 	published := caCertSecretName(a.name)
 	if !a.isUserProvided {
-		if !DeclaresCA(c.Kafka, a.name) {
+		if !DeclaresUserProvidedCA(c.Kafka, a.name) {
 			return nil
 		}
 		return []Warning{{"GeneratedCAInUse", fmt.Sprintf("generateCertificateAuthority is false, but the cluster keeps the CA that Sluice generated, because clients may depend on it: "+
@@ -39,7 +39,7 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 	if len(a.forbiddenHosts) > 0 {
 		warnings = append(warnings, Warning{reasonNamesForbidden,
 			fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
-				published, words.List(a.forbiddenHosts, words.Few), c.Kafka.Namespace)})
+				published, words.List(a.forbiddenHosts, words.DefaultListLimit), c.Kafka.Namespace)})
 	}
 	if ca := firstToExpire(a.userChain); ca != nil && c.isDueForRenewal(ca) {
 		warnings = append(warnings, c.expiryWarning("your own CA or its chain", ca.NotAfter, "renew it in Secret "+published))
@@ -78,7 +78,7 @@ func (c *cluster) hasPrivateKey(a *authority) bool {
 func (c *cluster) explainWhyUnreadable(a *authority) string {
 	published := caCertSecretName(a.name)
 	needed := []string{a.name, published}
-	unread := slices.DeleteFunc(slices.Clone(needed), func(name string) bool { return !slices.Contains(c.UnreadSecrets, name) })
+	unread := slices.DeleteFunc(slices.Clone(needed), func(name string) bool { return !slices.Contains(c.UnlabeledOrForeignSecrets, name) })
 	if a.isClientsCA() && a.desiredSigner == nil {
 		needed = []string{published} // a clients CA works without a key
 	}

@@ -22,7 +22,7 @@ func (c *cluster) userOperatorSecret() *corev1.Secret {
 	for _, cert := range c.certificates {
 		if cert.desired.Name == name && cert.issuedCert != nil {
 			source := cert.desired.Spec.SecretName
-			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecretNames(c.Kafka.Name)[1]), Data: map[string][]byte{
+			return &corev1.Secret{ObjectMeta: brokerpod.ObjectMetaForKafka(c.Kafka, userOperatorSecretNames(c.Kafka.Name)[1]), Data: map[string][]byte{
 				"entity-operator.crt": c.secretData(source, corev1.TLSCertKey),
 				"entity-operator.key": c.secretData(source, corev1.TLSPrivateKeyKey),
 			}}

@@ -48,7 +48,7 @@ func (c *cluster) warnings(untrustedSecrets []string, clusterCA, clientsCA *auth
 
 // ignoredAnnotationWarning warns if the Secret of a CA has an annotation that only Strimzi acts on.
 func (c *cluster) ignoredAnnotationWarning() Warning {
-	for _, name := range NamesOfCAs(c.Kafka.Name) {
+	for _, name := range CASecretNames(c.Kafka.Name) {
 		for _, annotation := range []string{"strimzi.io/force-renew", "strimzi.io/force-replace"} {
 			if s := c.Secrets[name]; s != nil && s.Annotations[annotation] == "true" {
 				return Warning{"IgnoredCAAnnotation", fmt.Sprintf("Sluice does not act on the annotation %s of Secret %s: renew the CA or rotate its key as docs/guides/tls.md describes, and run %s",
@@ -90,7 +90,7 @@ func (c *cluster) describeIssuerProblem() string {
 func (c *cluster) describeMissingCertificates(group *certGroup) string {
 	message := "there is no valid certificate in %s: no node that needs it can start or be restarted. Check that cert-manager runs and that " +
 		group.issuer + " is ready: " + words.Kubectl("describe", "certificaterequest", nil, c.Kafka.Namespace)
-	if c.CanStartPlain {
+	if c.ClusterCanStartWithoutTLS {
 		message += ". To start without encryption, annotate this Kafka with " + apiv1.AnnotationEncryption + "=false"
 	}
 	// Keep more of cert-manager's error than usual, because it gives the cause, such as a denied request, only at its end.
@@ -112,7 +112,7 @@ func formatSecretNames(names []string) string {
 	if len(names) == 1 {
 		return "Secret " + names[0]
 	}
-	return "Secrets " + words.List(names, words.Few)
+	return "Secrets " + words.List(names, words.DefaultListLimit)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

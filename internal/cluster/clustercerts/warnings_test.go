@@ -142,7 +142,7 @@ func TestWarningExplainsWhyACertificateRequestWasDenied(t *testing.T) {
 	}}
 	for _, plain := range []bool{false, true} {
 		in := w.input()
-		in.CanStartPlain = plain
+		in.ClusterCanStartWithoutTLS = plain
 		if got := fmt.Sprint(clustercerts.Decide(in).Warnings); !strings.Contains(got, cause) || strings.Contains(got, "sluice.dev/encryption=false") != plain {
 			t.Errorf("if it can start plain: %t, the warnings are %s", plain, got)
 		}

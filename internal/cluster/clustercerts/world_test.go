@@ -78,7 +78,7 @@ func (w *world) logf(format string, values ...any) {
 
 func (w *world) input() clustercerts.Input {
 	return clustercerts.Input{
-		Kafka: w.kafka, Nodes: w.nodes, Certificates: w.certificates, Secrets: w.secrets, IssuerCA: w.issuerCA, Trust: w.trust, Now: w.now,
+		Kafka: w.kafka, Nodes: w.nodes, Certificates: w.certificates, Secrets: w.secrets, IssuerCA: w.issuerCA, TrustedCAsConfigMap: w.trust, Now: w.now,
 		ExternalHosts: w.externalHosts, Mounted: w.mounted,
 		NodesReady: !slices.ContainsFunc(w.members, func(m *member) bool { return (m.isDown() || m.isUnreachable()) && m.name != operator }),
 	}
@@ -220,7 +220,7 @@ func (w *world) live(o clustercerts.Object) clustercerts.Object {
 
 // trustedCAs returns the number of CAs that the nodes trust on the listeners between nodes.
 func (w *world) trustedCAs() int {
-	return len(parseAll([]byte(w.trust.Data[brokerconfig.FileClusterCA])))
+	return len(parseAll([]byte(w.trust.Data[brokerconfig.ClusterCAFile])))
 }
 
 // change edits a Secret as a user would, bypassing the operator.

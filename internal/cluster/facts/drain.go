@@ -11,9 +11,9 @@ import (
 // Drain describes a planned scale-down, in which all replicas move off the brokers in Leaving.
 type Drain struct {
 	Leaving map[int32]bool
-	// NewDisks has the disk capacity in bytes of each broker that is being added and is not yet registered, by broker ID. A
+	// CapacityOfNewBrokers has the disk capacity in bytes of each broker that is being added and is not yet registered, by broker ID. A
 	// capacity is zero if it is not known.
-	NewDisks map[int32]int64
+	CapacityOfNewBrokers map[int32]int64
 	// DiskLimit is the fraction up to which a disk may be filled, such as 0.8.
 	DiskLimit float64
 }
@@ -69,8 +69,8 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 			rack.addBroker(b, drain.DiskLimit)
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(drain.NewDisks)) {
-		cluster.addBroker(Broker{ID: id, Volumes: []Volume{{Capacity: min(drain.NewDisks[id], maxCountOrBytes)}}}, drain.DiskLimit)
+	for _, id := range slices.Sorted(maps.Keys(drain.CapacityOfNewBrokers)) {
+		cluster.addBroker(Broker{ID: id, Volumes: []Volume{{Capacity: min(drain.CapacityOfNewBrokers[id], maxCountOrBytes)}}}, drain.DiskLimit)
 		cluster.hasNewBrokers = true
 	}
 	if cluster.Brokers == 0 {

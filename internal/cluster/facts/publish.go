@@ -18,9 +18,9 @@ const (
 	// refreshInterval is how often the facts are rewritten if only small size changes have occurred, or to keep them from
 	// expiring. Writes are kept rare because each causes an event for all watchers.
 	refreshInterval = 10 * time.Minute
-	// Lifetime is how long the facts of a cluster that Strimzi runs are valid (see Cluster.ExpiresAt). The operator's health
+	// LifetimeWithStrimzi is how long the facts of a cluster that Strimzi runs are valid (see Cluster.ExpiresAt). The operator's health
 	// monitor renews them only while it can observe Kafka. The facts of a cluster that Sluice runs do not expire.
-	Lifetime = refreshInterval + 5*time.Minute
+	LifetimeWithStrimzi = refreshInterval + 5*time.Minute
 
 	// A size change is written immediately in two cases:
 	//
@@ -32,10 +32,10 @@ const (
 	diskTolerance           = 0.01
 )
 
-// Next returns the ConfigMap that should replace stored, or nil if there is nothing to write. stored is nil if no ConfigMap
+// DesiredConfigMap returns the ConfigMap that should replace stored, or nil if there is nothing to write. stored is nil if no ConfigMap
 // exists yet. Normally the result holds the current facts. If Kafka did not answer, current is nil, and the result holds the
 // stored facts with UnobservedSince set to now.
-func Next(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, now time.Time) (*corev1.ConfigMap, error) {
+func DesiredConfigMap(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, now time.Time) (*corev1.ConfigMap, error) {
 	if current == nil {
 		if current = withUnobservedSince(stored, now); current == nil {
 			return nil, nil

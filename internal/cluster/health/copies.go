@@ -85,10 +85,10 @@ func (c *Cluster) reassignmentFindings() (stuck, inFlight findings) {
 		if !p.Reassigning() {
 			continue
 		}
-		downTargets := brokerids.Both(p.Adding, down)
+		downTargets := brokerids.Intersection(p.Adding, down)
 		// A partition that is missing from Kafka's metadata is known only from its reassignment, so it may well have a
 		// leader.
-		if len(downTargets) > 0 || p.Leader < 0 && !p.Unlisted {
+		if len(downTargets) > 0 || p.Leader < 0 && !p.MissingFromMetadata {
 			blocked.partitions.add(p)
 			blocked.missingBrokers = append(blocked.missingBrokers, downTargets...)
 			continue

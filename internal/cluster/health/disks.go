@@ -95,7 +95,7 @@ func (c *Cluster) fullDiskFindings() (found findings) {
 			f.Topics = append(f.Topics, total.Topic)
 		}
 		slices.Sort(f.Topics)
-		f.Message += ". The largest there: " + words.Named("topic", f.Topics, maxListedItems)
+		f.Message += ". The largest there: " + words.NounWithNames("topic", f.Topics, maxListedItems)
 	}
 	return found
 }

@@ -46,7 +46,7 @@ func (f *findings) addBrokenPartitions(kind Kind, format string, broken brokenPa
 
 func (f *findings) addTopics(kind Kind, format string, topics []string, cause error) {
 	if len(topics) > 0 {
-		message := fmt.Sprintf(format, words.Named("topic", topics, maxListedItems))
+		message := fmt.Sprintf(format, words.NounWithNames("topic", topics, maxListedItems))
 		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause), Topics: topics})
 	}
 }

@@ -61,7 +61,7 @@ func (c *Cluster) brokenFindings() findings {
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch availability := c.availability(p, down); {
-		case p.Unlisted: // known only from its reassignment, so its leader and ISR are unknown
+		case p.MissingFromMetadata: // known only from its reassignment, so its leader and ISR are unknown
 		case availability == Offline:
 			offline.add(p, down)
 			lastInSync = append(lastInSync, c.LastInSync(p)...)

@@ -90,14 +90,14 @@ func lossFindings(losses []*machineLoss) []Finding {
 	slices.SortFunc(losses, worstFirst)
 	worst := losses[0]
 	f := Finding{Kind: DependsOnOneMachine, Brokers: worst.kafkaNodes, Message: "Without machine " + worst.machine + " (" +
-		words.Named("Kafka node", worst.kafkaNodes, words.Few) + "), " + strings.Join(worst.describeEffects(), ", and ")}
+		words.NounWithNames("Kafka node", worst.kafkaNodes, words.DefaultListLimit) + "), " + strings.Join(worst.describeEffects(), ", and ")}
 	var otherMachines []string
 	for _, l := range losses[1:] {
 		otherMachines = append(otherMachines, l.machine)
 		f.Brokers = brokerids.Union(f.Brokers, l.kafkaNodes)
 	}
 	if len(otherMachines) > 0 {
-		f.Message += ". The cluster also depends on " + words.Named("machine", otherMachines, words.Few)
+		f.Message += ". The cluster also depends on " + words.NounWithNames("machine", otherMachines, words.DefaultListLimit)
 	}
 	return []Finding{f}
 }

@@ -34,8 +34,8 @@ type Cluster struct {
 	// Partitions are sorted by topic and ID.
 	Partitions []observed.Partition
 	// Quorum is the state of the controller quorum. Stale is set if the brokers' metadata may be outdated, and says why.
-	Quorum observed.Value[observed.Quorum]
-	Stale  error
+	Quorum           observed.Value[observed.Quorum]
+	StaleMetadataErr error
 	// MinISR has min.insync.replicas by topic. MinISRErr says why topics are missing from it.
 	MinISR    map[string]int
 	MinISRErr error
@@ -76,20 +76,20 @@ func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
 	if !known {
 		return nil, view.Partitions.Err()
 	}
-	c := &Cluster{Registration: view.Registration.WithStopped(partitions), Partitions: partitions, Quorum: view.Quorum, Stale: view.Stale}
+	c := &Cluster{Registration: view.Registration.WithStopped(partitions), Partitions: partitions, Quorum: view.Quorum, StaleMetadataErr: view.Stale}
 	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Reduce: keepLargestTopics})
 	c.LogDirs = logs.Dirs
-	// AtSource sends the remaining reads to the same broker that supplied the metadata.
-	c.readTopics(view.AtSource(ctx), kafka, logs)
-	c.readThrottles(view.AtSource(ctx), kafka)
-	c.defaultBrokerConfig, _ = kafka.DefaultConfig(view.AtSource(ctx))
+	// PinToSourceBroker sends the remaining reads to the same broker that supplied the metadata.
+	c.readTopics(view.PinToSourceBroker(ctx), kafka, logs)
+	c.readThrottles(view.PinToSourceBroker(ctx), kafka)
+	c.defaultBrokerConfig, _ = kafka.DefaultConfig(view.PinToSourceBroker(ctx))
 	return c, ctx.Err()
 }
 
 // topicsWhere returns the sorted names of the topics in Kafka's metadata that have a matching partition.
 func (c *Cluster) topicsWhere(matches func(*observed.Partition) bool) (names []string) {
 	for i := range c.Partitions {
-		if p := &c.Partitions[i]; !p.Unlisted && (len(names) == 0 || names[len(names)-1] != p.Topic) && matches(p) {
+		if p := &c.Partitions[i]; !p.MissingFromMetadata && (len(names) == 0 || names[len(names)-1] != p.Topic) && matches(p) {
 			names = append(names, p.Topic)
 		}
 	}
@@ -134,7 +134,7 @@ func (c *Cluster) readThrottles(ctx context.Context, kafka Kafka) {
 		return
 	}
 	reachableBrokers := slices.DeleteFunc(slices.Collect(maps.Keys(c.LogDirs)), func(id int32) bool { return !c.LogDirs[id].Known() })
-	c.throttleRates = observed.AskEach(reachableBrokers, func(id int32) observed.ThrottleRates {
+	c.throttleRates = observed.MapConcurrently(reachableBrokers, func(id int32) observed.ThrottleRates {
 		rates, _ := kafka.ThrottleRates(ctx, id)
 		return rates
 	})

@@ -31,7 +31,7 @@ func (c *Cluster) Without(rack string, brokers ...int32) Outage {
 	all := slices.Concat(c.Racks()[rack], brokers)
 	slices.Sort(all)
 	outage := c.predict([]Outage{{Rack: rack, Brokers: slices.Compact(all)}})[0]
-	outage.LosesQuorum = outage.LosesQuorum || c.LacksController()
+	outage.LosesQuorum = outage.LosesQuorum || c.LacksActiveController()
 	return outage
 }
 
@@ -75,7 +75,7 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 		for j, o := range relevantOutages {
 			// Skip a partition whose ISR is unknown. Also skip an outage that appears again because it stops several of the
 			// partition's replicas.
-			if p.Unlisted || slices.Contains(relevantOutages[:j], o) {
+			if p.MissingFromMetadata || slices.Contains(relevantOutages[:j], o) {
 				continue
 			}
 			switch c.availability(p, stopped[o]) {
@@ -90,9 +90,9 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 	return outages
 }
 
-// LostWith returns the partitions that would lose data if a broker's disks were lost. onlyCopy lists the partitions whose
+// PartitionsDependingOn returns the partitions that would lose data if a broker's disks were lost. onlyCopy lists the partitions whose
 // only replica is on that broker. othersBehind lists the partitions that have other replicas, none of which is in sync.
-func LostWith(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
+func PartitionsDependingOn(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
 	for i := range partitions {
 		switch p := &partitions[i]; {
 		case !slices.Contains(p.Replicas, broker):

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// LacksController reports whether brokers answer but there is no active controller.
-func (c *Cluster) LacksController() bool {
+// LacksActiveController reports whether brokers answer but there is no active controller.
+func (c *Cluster) LacksActiveController() bool {
 	return errors.Is(c.Quorum.Err(), observed.ErrNoActiveController)
 }
 
@@ -29,11 +29,11 @@ func (c *Cluster) VotersBehind() (ids []int32) {
 // the quorum is not known.
 func (c *Cluster) losesQuorum(stopped []int32) bool {
 	quorum, known := c.Quorum.Get()
-	return known && quorum.CaughtUpWithout(stopped...) < quorum.Majority()
+	return known && quorum.CountCaughtUpVoters(stopped...) < quorum.Majority()
 }
 
 func (c *Cluster) noControllerFindings() findings {
-	if !c.LacksController() {
+	if !c.LacksActiveController() {
 		return nil
 	}
 	return findings{{Kind: NoActiveController, Message: "Brokers answer, but no active controller does. " +
@@ -48,19 +48,19 @@ func (c *Cluster) laggingControllerFindings() findings {
 	quorum, _ := c.Quorum.Get()
 	// The field Brokers holds node IDs, which here are those of controllers.
 	return findings{{Kind: ControllersBehind, Brokers: behind, Message: fmt.Sprintf("Down or behind the active controller: %s. The quorum needs %d of its %d voters",
-		words.Named("controller", behind, maxListedItems), quorum.Majority(), len(quorum.Voters))}}
+		words.NounWithNames("controller", behind, maxListedItems), quorum.Majority(), len(quorum.Voters))}}
 }
 
 // uncertainMetadataFindings returns the findings that explain why the ISRs may be outdated, or may be about to shrink. The
 // brokers in stopped are assumed to stop anyway, so they are not reported.
 func (c *Cluster) uncertainMetadataFindings(stopped []int32) (found findings) {
-	if c.Stale != nil {
-		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.Stale.Error()})
+	if c.StaleMetadataErr != nil {
+		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.StaleMetadataErr.Error()})
 	}
 	quorum, known := c.Quorum.Get()
 	// Three errors are not reported here: a missing active controller has its own finding, some clusters never show their
 	// quorum (ErrQuorumHidden), and the code that observed the cluster may not have queried it (ErrNotAsked).
-	if err := c.Quorum.Err(); !known && !c.LacksController() && !errors.Is(err, observed.ErrQuorumHidden) && !errors.Is(err, observed.ErrNotAsked) {
+	if err := c.Quorum.Err(); !known && !c.LacksActiveController() && !errors.Is(err, observed.ErrQuorumHidden) && !errors.Is(err, observed.ErrNotAsked) {
 		found.addError(UnknownQuorum, "The controller quorum could not be read", err)
 	}
 	// A broker that has lost its connection to the controllers stays in every ISR until it is fenced after

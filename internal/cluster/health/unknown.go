@@ -37,7 +37,7 @@ func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch minISR, known := c.MinISR[p.Topic]; {
-		case p.Unlisted && slices.Contains(hidden, p.Topic): // already reported as a hidden topic
+		case p.MissingFromMetadata && slices.Contains(hidden, p.Topic): // already reported as a hidden topic
 		case !known:
 			minISRUnknown.add(p)
 		case minISR > len(p.Replicas) && c.Registration.OnlyRunning:

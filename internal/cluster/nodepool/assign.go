@@ -60,8 +60,8 @@ type Assignment struct {
 	Added []int32
 	// Removed are the nodes to remove: those in Current but not in Desired.
 	Removed []int32
-	// UsedToBeBroker are nodes that stay and lose the broker role.
-	UsedToBeBroker []int32
+	// LosingBrokerRole are nodes that stay and lose the broker role.
+	LosingBrokerRole []int32
 }
 
 func assignPool(p Pool, free *allocator) Assignment {
@@ -79,7 +79,7 @@ func assignPool(p Pool, free *allocator) Assignment {
 		}
 	}
 	if p.WasBroker && !p.Broker {
-		a.UsedToBeBroker = slices.Clone(a.Desired)
+		a.LosingBrokerRole = slices.Clone(a.Desired)
 	}
 	a.Desired = slices.Sorted(slices.Values(append(a.Desired, a.Added...)))
 	return a

@@ -84,11 +84,11 @@ func TestAssignPicksTheNodeIDsToAddAndRemove(t *testing.T) {
 		},
 		"nodes that stay lose their role": {
 			pools: []pool{{Name: "a", Replicas: 1, Current: i(0, 1), WasBroker: true}},
-			want:  map[string]assignment{"a": {Current: i(0, 1), Desired: i(0), Removed: i(1), UsedToBeBroker: i(0)}},
+			want:  map[string]assignment{"a": {Current: i(0, 1), Desired: i(0), Removed: i(1), LosingBrokerRole: i(0)}},
 		},
 		"a new one never had it": {
 			pools: []pool{{Name: "a", Replicas: 2, Current: i(0), WasBroker: true}},
-			want:  map[string]assignment{"a": {Current: i(0), Desired: i(0, 1), Added: i(1), UsedToBeBroker: i(0)}},
+			want:  map[string]assignment{"a": {Current: i(0), Desired: i(0, 1), Added: i(1), LosingBrokerRole: i(0)}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// ErrIDs means that a string is not a list of node IDs.
-var ErrIDs = errors.New("not a list of node IDs")
+// ErrInvalidIDList means that a string is not a list of node IDs.
+var ErrInvalidIDList = errors.New("not a list of node IDs")
 
 // IDs is a list of node IDs and ID ranges, in the order in which they will be used. It is stored as ranges that do not
 // overlap, because a user may write very long ranges or repeat a range many times.
@@ -35,7 +35,7 @@ func (s span) bounds() (low, high int32) {
 var idOrRange = regexp.MustCompile(`^([0-9]+)(?:\s*-\s*([0-9]+))?$`)
 
 // ParseIDs reads a list in the form of Strimzi's annotations strimzi.io/next-node-ids and strimzi.io/remove-node-ids: [0, 1,
-// 10-20]. A range may run downwards ([60-50]), and an empty string or [] is the empty list. Any error wraps ErrIDs.
+// 10-20]. A range may run downwards ([60-50]), and an empty string or [] is the empty list. Any error wraps ErrInvalidIDList.
 func ParseIDs(text string) (IDs, error) {
 	inner := strings.TrimSpace(text)
 	if inner == "" {
@@ -44,7 +44,7 @@ func ParseIDs(text string) (IDs, error) {
 	inner, opened := strings.CutPrefix(inner, "[")
 	inner, closed := strings.CutSuffix(inner, "]")
 	if !opened || !closed {
-		return IDs{}, fmt.Errorf("%w: it must be in brackets, as in [0, 1, 10-20]", ErrIDs)
+		return IDs{}, fmt.Errorf("%w: it must be in brackets, as in [0, 1, 10-20]", ErrInvalidIDList)
 	}
 	if strings.TrimSpace(inner) == "" {
 		return IDs{}, nil
@@ -52,9 +52,9 @@ func ParseIDs(text string) (IDs, error) {
 	return parseSpans(inner)
 }
 
-// ParseCordon reads the list in the annotation sluice.dev/cordon. It accepts the same form as ParseIDs, and also a list
-// without brackets, such as 3,4. Any error wraps ErrIDs.
-func ParseCordon(text string) (IDs, error) {
+// ParseBrokerList reads the list in the annotation sluice.dev/cordon. It accepts the same form as ParseIDs, and also a list
+// without brackets, such as 3,4. Any error wraps ErrInvalidIDList.
+func ParseBrokerList(text string) (IDs, error) {
 	trimmed := strings.TrimSpace(text)
 	if trimmed == "" || strings.HasPrefix(trimmed, "[") {
 		return ParseIDs(trimmed)
@@ -68,7 +68,7 @@ const maxSpans = 1000
 // parseSpans reads comma-separated IDs and ranges. An ID that is listed more than once keeps its first position.
 func parseSpans(text string) (IDs, error) {
 	if n := strings.Count(text, ",") + 1; n > maxSpans {
-		return IDs{}, fmt.Errorf("%w: it has %d items, more than %d; use ranges", ErrIDs, n, maxSpans)
+		return IDs{}, fmt.Errorf("%w: it has %d items, more than %d; use ranges", ErrInvalidIDList, n, maxSpans)
 	}
 	var ids IDs
 	var seen idSet
@@ -76,7 +76,7 @@ func parseSpans(text string) (IDs, error) {
 		item = strings.TrimSpace(item)
 		m := idOrRange.FindStringSubmatch(item)
 		if m == nil {
-			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, words.CutAfter(item, maxQuotedLength))
+			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrInvalidIDList, words.CutAfter(item, maxQuotedLength))
 		}
 		if m[2] == "" {
 			m[2] = m[1]
@@ -84,7 +84,7 @@ func parseSpans(text string) (IDs, error) {
 		first, err1 := strconv.ParseInt(m[1], 10, 32)
 		last, err2 := strconv.ParseInt(m[2], 10, 32)
 		if err1 != nil || err2 != nil {
-			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrIDs, words.CutAfter(item, maxQuotedLength))
+			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrInvalidIDList, words.CutAfter(item, maxQuotedLength))
 		}
 		newSpans := seen.add(int32(min(first, last)), int32(max(first, last)))
 		if first > last {
@@ -157,8 +157,8 @@ func (ids IDs) Contains(id int32) bool {
 // Empty reports whether nothing is listed.
 func (ids IDs) Empty() bool { return len(ids.spans) == 0 }
 
-// Without returns up to limit IDs of the list that are not in known, in the order of the list.
-func (ids IDs) Without(known map[int32]bool, limit int) []int32 {
+// FirstNotIn returns up to limit IDs of the list that are not in known, in the order of the list.
+func (ids IDs) FirstNotIn(known map[int32]bool, limit int) []int32 {
 	var found []int32
 	for id := range ids.All() {
 		if len(found) >= limit {

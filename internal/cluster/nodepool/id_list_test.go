@@ -56,7 +56,7 @@ func TestParseIDsAcceptsListsAndRangesAndRejectsInvalidText(t *testing.T) {
 			t.Parallel()
 			list, err := nodepool.ParseIDs(tc.text)
 			if tc.bad != "" {
-				if !errors.Is(err, nodepool.ErrIDs) || !strings.Contains(err.Error(), tc.bad) {
+				if !errors.Is(err, nodepool.ErrInvalidIDList) || !strings.Contains(err.Error(), tc.bad) {
 					t.Errorf("got error %v, want ErrIDs with %s", err, tc.bad)
 				}
 				return
@@ -84,13 +84,13 @@ func TestCordonAnnotationAcceptsBrokerIDsWithOrWithoutBrackets(t *testing.T) {
 	for text, want := range map[string][]int32{
 		"": nil, "3,4": {3, 4}, " 3 , 4 ": {3, 4}, "[3, 4-6]": {3, 4, 5, 6}, "7": {7}, "[]": nil,
 	} {
-		list, err := nodepool.ParseCordon(text)
+		list, err := nodepool.ParseBrokerList(text)
 		if got := slices.Collect(list.All()); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%q: got %v, %v, want %v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"3, four", ",", "3;4", "3,4]", "*", "3.5"} {
-		if _, err := nodepool.ParseCordon(text); !errors.Is(err, nodepool.ErrIDs) {
+		if _, err := nodepool.ParseBrokerList(text); !errors.Is(err, nodepool.ErrInvalidIDList) {
 			t.Errorf("%q: got %v", text, err)
 		}
 	}
@@ -98,11 +98,11 @@ func TestCordonAnnotationAcceptsBrokerIDsWithOrWithoutBrackets(t *testing.T) {
 
 func TestExpandingNodeIDRangesSkipsUsedIDsAndStopsAtTheRequestedCount(t *testing.T) {
 	t.Parallel()
-	got := ids(t, "[0-2147483647, 1]").Without(map[int32]bool{0: true, 2: true}, 3)
+	got := ids(t, "[0-2147483647, 1]").FirstNotIn(map[int32]bool{0: true, 2: true}, 3)
 	if !slices.Equal(got, []int32{1, 3, 4}) {
 		t.Errorf("got %v", got)
 	}
-	if got := ids(t, "[1, 1, 2]").Without(nil, 9); !slices.Equal(got, []int32{1, 2}) {
+	if got := ids(t, "[1, 1, 2]").FirstNotIn(nil, 9); !slices.Equal(got, []int32{1, 2}) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -137,16 +137,16 @@ func FuzzParseIDs(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, parse := range []func(string) (nodepool.IDs, error){nodepool.ParseIDs, nodepool.ParseCordon} {
+		for _, parse := range []func(string) (nodepool.IDs, error){nodepool.ParseIDs, nodepool.ParseBrokerList} {
 			list, err := parse(text)
 			if err != nil {
-				if !errors.Is(err, nodepool.ErrIDs) || len(err.Error()) > 500 {
+				if !errors.Is(err, nodepool.ErrInvalidIDList) || len(err.Error()) > 500 {
 					t.Errorf("%q: %v", text, err)
 				}
 				continue
 			}
 			seen := map[int32]bool{}
-			for _, id := range list.Without(nil, 1000) {
+			for _, id := range list.FirstNotIn(nil, 1000) {
 				if id < 0 || seen[id] || !list.Contains(id) {
 					t.Errorf("%q: yields %d", text, id)
 				}

@@ -11,10 +11,10 @@ func HasControllers(pool *apiv1.KafkaNodePool) bool {
 	return IsController(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleController)
 }
 
-// AdviceForOtherDisks returns the part of a message that tells the user how to move a pool's data to disks of another class,
+// AdviceForReplacingDisks returns the part of a message that tells the user how to move a pool's data to disks of another class,
 // type or size. The usual way is to replace the pool with a new one. That is not possible for a pool with controllers,
 // because the voters of a static quorum cannot change.
-func AdviceForOtherDisks(pool *apiv1.KafkaNodePool) string {
+func AdviceForReplacingDisks(pool *apiv1.KafkaNodePool) string {
 	const guide = " (docs/guides/other-disks.md)"
 	switch {
 	case !HasControllers(pool):

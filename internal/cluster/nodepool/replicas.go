@@ -2,10 +2,10 @@ package nodepool
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// Desired converts a KafkaNodePool to a Pool, from which Assign computes the node IDs. current lists the IDs of the pool's
+// PoolToAssign converts a KafkaNodePool to a Pool, from which Assign computes the node IDs. current lists the IDs of the pool's
 // existing nodes, and wasBroker reports whether they are brokers. A pool that is being deleted needs no nodes, and a pool
 // without spec.replicas keeps its current nodes.
-func Desired(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
+func PoolToAssign(pool *apiv1.KafkaNodePool, current []int32, wasBroker bool) Pool {
 	// The admission webhook rejects annotations that cannot be parsed. If one gets through, it counts as an empty list.
 	next, _ := ParseIDs(pool.Annotations[apiv1.AnnotationNextNodeIDs])
 	remove, _ := ParseIDs(pool.Annotations[apiv1.AnnotationRemoveNodeIDs])

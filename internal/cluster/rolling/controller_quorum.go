@@ -22,7 +22,7 @@ func (c *cluster) checkController(n Node) *Wait {
 	if c.quorum.isVoter(n.ID) {
 		otherVoters--
 	}
-	if have, need := c.quorum.CaughtUpWithout(n.ID), min(c.quorum.Majority(), otherVoters); have < need {
+	if have, need := c.quorum.CountCaughtUpVoters(n.ID), min(c.quorum.Majority(), otherVoters); have < need {
 		return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up, but the quorum needs %d; "+
 			"bring the other controllers back; %s", n.ID, words.Count(have, "controller"), need, manualRestartAdvice(n.Pod))}
 	}

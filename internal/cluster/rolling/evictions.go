@@ -99,12 +99,12 @@ func (c *cluster) nextToDrain() (Node, bool) {
 	in.Nodes = slices.DeleteFunc(slices.Clone(in.Nodes), isUnschedulable)
 	// Go on only if the unschedulable nodes are the only unhealthy nodes, the quorum is known, and a drain is under way.
 	if len(c.recovering) != len(c.nodes)-len(in.Nodes) || !c.quorum.known ||
-		!slices.ContainsFunc(in.Nodes, func(n Node) bool { return n.Draining }) {
+		!slices.ContainsFunc(in.Nodes, func(n Node) bool { return n.OnCordonedKubernetesNode }) {
 		return Node{}, false
 	}
 	schedulable := newCluster(in)
 	for _, n := range schedulable.nodes {
-		if n.Draining && schedulable.checkRestart(n) == nil &&
+		if n.OnCordonedKubernetesNode && schedulable.checkRestart(n) == nil &&
 			!slices.ContainsFunc(c.recovering, func(down Node) bool { return c.sharesRedundancyWith(n, down) }) {
 			return n, true
 		}

@@ -53,7 +53,9 @@ func TestEvictionIsAllowedOnlyIfARestartWouldBeSafe(t *testing.T) {
 
 func TestUnschedulablePodDoesNotBlockSafeEvictionsDuringANodeDrain(t *testing.T) {
 	t.Parallel()
-	draining := func(ids ...int32) change { return edit(ids, func(n *rolling.Node) { n.Draining = true }) }
+	draining := func(ids ...int32) change {
+		return edit(ids, func(n *rolling.Node) { n.OnCordonedKubernetesNode = true })
+	}
 	evicted := func(id int32) change {
 		return func(in *rolling.Input) {
 			down(id)(in)

@@ -97,8 +97,8 @@ func upheld(in rolling.Input, d rolling.Decision) string {
 			need = append(need, n.ID)
 		}
 	}
-	if !slices.Equal(need, d.Need) {
-		return fmt.Sprintf("needs %v, want %v", d.Need, need)
+	if !slices.Equal(need, d.NodesToRestart) {
+		return fmt.Sprintf("needs %v, want %v", d.NodesToRestart, need)
 	}
 	reported := 0
 	for _, w := range d.Waits {

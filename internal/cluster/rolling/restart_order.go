@@ -73,5 +73,5 @@ func falseFirst(a, b bool) int {
 }
 
 func blockedByRestartOrder(n Node, predecessor int32) Wait {
-	return Wait{n.ID, CauseTurn, fmt.Sprintf("node %d comes after node %d", n.ID, predecessor)}
+	return Wait{n.ID, CauseRestartOrder, fmt.Sprintf("node %d comes after node %d", n.ID, predecessor)}
 }

@@ -22,14 +22,14 @@ func (d Decision) Message() string {
 	omitted := 0
 	for _, w := range d.Waits {
 		switch {
-		case w.Cause == CauseTurn: // left out, because the node only waits for a node whose own reason is in the list
+		case w.Cause == CauseRestartOrder: // left out, because the node only waits for a node whose own reason is in the list
 		case len(texts) < maxListedReasons:
 			texts = append(texts, w.Message)
 		default:
 			omitted++
 		}
 	}
-	message := words.Count(len(d.Need), "node") + " must be restarted, but none can be now: " + strings.Join(texts, "; ")
+	message := words.Count(len(d.NodesToRestart), "node") + " must be restarted, but none can be now: " + strings.Join(texts, "; ")
 	if omitted > 0 {
 		message += "; and " + words.Count(omitted, "more node")
 	}

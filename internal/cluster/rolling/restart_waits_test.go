@@ -75,7 +75,7 @@ func TestDelayedRestartSaysWhatItIsWaitingFor(t *testing.T) {
 			if diff := cmp.Diff(tc.want, d.Waits[at].Message); diff != "" {
 				t.Errorf("message (-want +got):\n%s", diff)
 			}
-			told := d.Restart == nil && d.Waits[at].Cause != rolling.CauseTurn
+			told := d.Restart == nil && d.Waits[at].Cause != rolling.CauseRestartOrder
 			if got := strings.Contains(d.Message(), tc.want); got != told {
 				t.Errorf("in the condition: %t, want %t: %s", got, told, d.Message())
 			}

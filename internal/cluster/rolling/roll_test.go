@@ -53,7 +53,7 @@ func TestRollingUpdateRestartsEveryNodeInTurn(t *testing.T) {
 			if !slices.Equal(done, tc.want) {
 				t.Errorf("restarted %v, want %v", done, tc.want)
 			}
-			if d := rolling.Next(healthy); len(d.Need) != 0 || d.Restart != nil || len(d.Waits) != 0 {
+			if d := rolling.Next(healthy); len(d.NodesToRestart) != 0 || d.Restart != nil || len(d.Waits) != 0 {
 				t.Errorf("a converged cluster: %+v", d)
 			}
 		})
@@ -82,8 +82,8 @@ func TestEveryNodeIsRestartedEvenIfTheClusterIsDown(t *testing.T) {
 				}
 				late(d.Restart.Node)(&in)
 			}
-			if d := rolling.Next(in); len(d.Need) != 0 {
-				t.Errorf("left: %v", d.Need)
+			if d := rolling.Next(in); len(d.NodesToRestart) != 0 {
+				t.Errorf("left: %v", d.NodesToRestart)
 			}
 		})
 	}

@@ -22,7 +22,7 @@ func Next(in Input) Decision {
 	// firstHealthy is the first healthy node in that order. If it has to wait, only nodes of the same rank may go before it.
 	var firstHealthy *Node
 	for _, n := range c.restartCandidates() {
-		d.Need = append(d.Need, n.ID)
+		d.NodesToRestart = append(d.NodesToRestart, n.ID)
 		switch {
 		case d.Restart != nil:
 			d.Waits = append(d.Waits, blockedByRestartOrder(n, d.Restart.Node))
@@ -37,9 +37,9 @@ func Next(in Input) Decision {
 			d.Waits = append(d.Waits, *wait)
 			continue
 		}
-		d.Restart = &Restart{Node: n.ID, Disrupts: c.rank(n) > rankUnready, Reason: c.describeRestart(n)}
+		d.Restart = &Restart{Node: n.ID, NodeIsServing: c.rank(n) > rankUnready, Reason: c.describeRestart(n)}
 	}
-	slices.Sort(d.Need)
+	slices.Sort(d.NodesToRestart)
 	slices.SortFunc(d.Waits, func(a, b Wait) int { return cmp.Compare(a.Node, b.Node) })
 	return d
 }
@@ -64,9 +64,9 @@ type Input struct {
 
 // Decision says which node to restart now, and why the other nodes wait. Its lists are sorted by node ID.
 type Decision struct {
-	// Need lists the nodes that need a restart. While it is not empty, the caller must requeue soon, because no Kubernetes
+	// NodesToRestart lists the nodes that need a restart. While it is not empty, the caller must requeue soon, because no Kubernetes
 	// event signals that a replica is back in sync.
-	Need []int32
+	NodesToRestart []int32
 	// Restart is the restart to perform now, or nil if no node may be restarted.
 	Restart *Restart
 	// Waits explains, for every other node in Need, what it is waiting for.
@@ -76,8 +76,8 @@ type Decision struct {
 // Restart is the node that must be restarted now.
 type Restart struct {
 	Node int32
-	// Disrupts is true if the node is ready and serving, so that the restart affects the cluster.
-	Disrupts bool
+	// NodeIsServing is true if the node is ready and serving, so that the restart affects the cluster.
+	NodeIsServing bool
 	// Reason says why the node is restarted, and what the restart disrupts.
 	Reason string
 }
@@ -95,8 +95,8 @@ type Cause string
 
 // The causes for which a restart waits.
 const (
-	// CauseTurn means that other nodes come first in the restart order.
-	CauseTurn Cause = "Turn"
+	// CauseRestartOrder means that other nodes come first in the restart order.
+	CauseRestartOrder Cause = "Turn"
 	// CauseNode means that the restart of another node is not complete.
 	CauseNode Cause = "Node"
 	// CausePartitions means that partitions would fall below min.insync.replicas.
@@ -122,8 +122,8 @@ type Node struct {
 	Settling bool
 	// Overdue is true if the pod is still terminating after its grace period.
 	Overdue bool
-	// Draining is true if the pod runs on a cordoned Kubernetes node.
-	Draining bool
+	// OnCordonedKubernetesNode is true if the pod runs on a cordoned Kubernetes node.
+	OnCordonedKubernetesNode bool
 	// Revision is the hash of the spec and configs with which the current pod was created.
 	Revision string
 	// DesiredRevision is the revision that the pod should have. If it differs from Revision, the node needs a restart.

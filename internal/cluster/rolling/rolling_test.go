@@ -17,7 +17,7 @@ const none int32 = -1
 type causes map[int32]rolling.Cause
 
 const (
-	turn       = rolling.CauseTurn
+	turn       = rolling.CauseRestartOrder
 	other      = rolling.CauseNode
 	partitions = rolling.CausePartitions
 	quorum     = rolling.CauseQuorum

@@ -20,9 +20,9 @@ type change func(*scaledown.Input)
 // removed. They are empty, and not cordoned yet.
 func input(changes ...change) scaledown.Input {
 	in := scaledown.Input{
-		Removing:       []int32{3, 4},
-		Pods:           map[int32]scaledown.Pod{},
-		VersionCordons: true,
+		RemovalRequested:       []int32{3, 4},
+		Pods:                   map[int32]scaledown.Pod{},
+		VersionSupportsCordons: true,
 		Observed: observed.Cluster{
 			At:       start,
 			Features: observed.Known(observed.Features{MetadataVersion: "4.3-IV0", MetadataLevel: 30}),
@@ -54,11 +54,11 @@ func both(changes ...change) change {
 	}
 }
 
-func removing(ids ...int32) change   { return func(in *scaledown.Input) { in.Removing = ids } }
-func leaving(ids ...int32) change    { return func(in *scaledown.Input) { in.Leaving = ids } }
+func removing(ids ...int32) change   { return func(in *scaledown.Input) { in.RemovalRequested = ids } }
+func leaving(ids ...int32) change    { return func(in *scaledown.Input) { in.RemovalCommitted = ids } }
 func losingRole(ids ...int32) change { return func(in *scaledown.Input) { in.LosingRole = ids } }
 func skip(in *scaledown.Input)       { in.Skip = true }
-func oldVersion(in *scaledown.Input) { in.VersionCordons = false }
+func oldVersion(in *scaledown.Input) { in.VersionSupportsCordons = false }
 
 func level(n int16) change {
 	return func(in *scaledown.Input) {

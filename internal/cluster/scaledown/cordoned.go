@@ -41,7 +41,7 @@ func (in Input) indexBrokers() brokerIndex {
 	for _, b := range registration.Brokers {
 		index.registered[b.ID] = b
 	}
-	if in.VersionCordons {
+	if in.VersionSupportsCordons {
 		features, known := in.Observed.Features.Get()
 		index.cordonSupportKnown = known
 		index.supportsCordons = known && features.Cordons()
@@ -71,7 +71,7 @@ func (index brokerIndex) cordonStateOf(id int32) (cordonState, Awaits) {
 	case answered:
 		return stateUndetermined, AwaitsCordon
 	}
-	return stateUndetermined, AwaitsAnswer
+	return stateUndetermined, AwaitsLogDirsResponse
 }
 
 // logCount returns the number of partition logs that a broker reports, including future logs (copies that are moving between

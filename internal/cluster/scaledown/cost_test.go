@@ -23,7 +23,7 @@ func model() Input {
 			partitions = append(partitions, p)
 		}
 	}
-	in := Input{VersionCordons: true, Observed: observed.Cluster{
+	in := Input{VersionSupportsCordons: true, Observed: observed.Cluster{
 		At:         time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
 		Partitions: observed.Known(partitions),
 		Features:   observed.Known(observed.Features{MetadataLevel: 30}),
@@ -32,7 +32,7 @@ func model() Input {
 	for id := range int32(brokers) {
 		registered = append(registered, observed.Broker{ID: id})
 		if id >= 20 {
-			in.Removing = append(in.Removing, id)
+			in.RemovalRequested = append(in.RemovalRequested, id)
 		}
 	}
 	in.Observed.Registration = observed.Known(observed.Registration{Brokers: registered})

@@ -40,7 +40,7 @@ type BrokerReason struct {
 // If the user has turned the check off (in.Skip), a broker is removed even if it has replicas.
 func FinishRemoval(in Input) Removal {
 	var removal Removal
-	leaving := brokerids.Union(in.Leaving) // sorted and without duplicates
+	leaving := brokerids.Union(in.RemovalCommitted) // sorted and without duplicates
 	if len(leaving) == 0 {
 		return removal
 	}
@@ -69,7 +69,7 @@ func FinishRemoval(in Input) Removal {
 // reasonToWait returns why a stopped broker cannot be confirmed as removable yet, or an empty string if it can.
 func (in Input) reasonToWait(index brokerIndex, id int32) string {
 	broker, registered := index.registered[id]
-	previous := in.Memory.brokers[id]
+	previous := in.PreviousEvidence.brokers[id]
 	switch {
 	case !index.registrationKnown:
 		return fmt.Sprintf("its registration could not be read (%v)", in.Observed.Registration.Err())

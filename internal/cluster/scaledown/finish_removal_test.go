@@ -126,7 +126,7 @@ func TestStoppedBrokerIsUnregisteredOnlyIfItIsStillEmpty(t *testing.T) {
 			}
 			in := input(removing(), leaving(3), tc.now)
 			in.Observed.At = start.Add(5 * time.Second)
-			in.Memory = memory
+			in.PreviousEvidence = memory
 			if diff := cmp.Diff(tc.want, scaledown.FinishRemoval(in), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("departure (-want +got):\n%s", diff)
 			}
@@ -138,7 +138,7 @@ func TestStoppedBrokerIsUnregisteredOnlyIfItIsStillEmpty(t *testing.T) {
 func TestDeadBrokerIsUnregisteredImmediatelyWhenAlreadyProvenEmpty(t *testing.T) {
 	t.Parallel()
 	in := input(removing(3), dead(3))
-	in.Memory = scaledown.Decide(in).Memory
+	in.PreviousEvidence = scaledown.Decide(in).Memory
 	in.Observed.At = start.Add(30 * time.Second)
 	d := scaledown.Decide(in)
 	if len(d.Held) != 0 {
@@ -146,7 +146,7 @@ func TestDeadBrokerIsUnregisteredImmediatelyWhenAlreadyProvenEmpty(t *testing.T)
 	}
 	after := input(removing(), leaving(3), dead(3))
 	after.Observed.At = start.Add(31 * time.Second)
-	after.Memory = d.Memory
+	after.PreviousEvidence = d.Memory
 	if got := scaledown.FinishRemoval(after); !slices.Equal(got.Unregister, []int32{3}) {
 		t.Errorf("got %+v, want it to be unregistered", got)
 	}
@@ -159,7 +159,7 @@ func TestStoppedBrokerStaysRegisteredWhenItGetsAReplica(t *testing.T) {
 	for i, see := range []change{noPod(3), dead(3), both(dead(3), holds(3))} {
 		in := input(removing(), leaving(3), see)
 		in.Observed.At = start.Add(time.Duration(i) * time.Second)
-		in.Memory = memory
+		in.PreviousEvidence = memory
 		if d := scaledown.FinishRemoval(in); len(d.Unregister)+len(d.Gone) > 0 {
 			t.Fatalf("look %d: %+v", i, d)
 		}

@@ -127,7 +127,7 @@ func check(t *testing.T, all []glance) int {
 	released := 0
 	for i := range all {
 		in := input(removing(3), all[i].change)
-		in.Memory = memory
+		in.PreviousEvidence = memory
 		d := scaledown.Decide(in)
 		memory = d.Memory
 		free := len(d.Held) == 0
@@ -188,7 +188,7 @@ func TestBrokerCountsAsEmptyEvenIfAnotherBrokerHasReplicas(t *testing.T) {
 		at := func(in *scaledown.Input) { in.Observed.At = start.Add(time.Duration(i) * 5 * s) }
 		a := input(see, at, removing(3))
 		b := input(see, at, removing(3, 4))
-		a.Memory, b.Memory = alone, together
+		a.PreviousEvidence, b.PreviousEvidence = alone, together
 		da, db := scaledown.Decide(a), scaledown.Decide(b)
 		alone, together = da.Memory, db.Memory
 		if got, want := awaited(db)[3], awaited(da)[3]; got != want {

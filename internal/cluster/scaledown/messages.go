@@ -20,10 +20,10 @@ type Moves string
 
 // The sentences for each party that may move the replicas: Sluice, the user, or nobody.
 const (
-	MovesSluice Moves = "Sluice moves the replicas to the remaining brokers."
-	MovesUser   Moves = "Move the replicas to the remaining brokers, with a KafkaRebalance in mode remove-brokers or a reassignment."
-	// MovesNobody applies if Sluice should move the replicas but is prevented from doing so.
-	MovesNobody Moves = "The replicas are not being moved: another condition says why, and what to do."
+	SluiceMovesReplicas Moves = "Sluice moves the replicas to the remaining brokers."
+	UserMovesReplicas   Moves = "Move the replicas to the remaining brokers, with a KafkaRebalance in mode remove-brokers or a reassignment."
+	// NobodyMovesReplicas applies if Sluice should move the replicas but is prevented from doing so.
+	NobodyMovesReplicas Moves = "The replicas are not being moved: another condition says why, and what to do."
 )
 
 // Message returns the condition message that says which brokers cannot be removed yet, why, and what to do. It is empty if
@@ -63,7 +63,7 @@ var adviceByCause = []struct {
 	{AwaitsDrain, "To keep the brokers, restore spec.replicas or spec.roles of the pool. " +
 		"The annotation strimzi.io/skip-broker-scaledown-check: \"true\" on the Kafka removes brokers together with their replicas."},
 	{AwaitsLogs, "A broker deletes the logs of moved replicas within seconds. If logs stay, the authorizer hides their topics from Sluice: let it describe all topics."},
-	{AwaitsAnswer, "If a broker stays registered without becoming ready, check its pod and its log; once it is stopped, it is fenced and can be removed."},
+	{AwaitsLogDirsResponse, "If a broker stays registered without becoming ready, check its pod and its log; once it is stopped, it is fenced and can be removed."},
 	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the error with which the broker refused the cordon."},
 }
 
@@ -90,7 +90,7 @@ func (in Input) explainWait(h Held, obs brokerObservation, state cordonState) st
 		return fmt.Sprintf("is empty, but the features of the cluster could not be read (%v)", in.Observed.Features.Err())
 	case AwaitsCordon:
 		return "is empty, but does not report all its log directories as cordoned yet"
-	case AwaitsAnswer:
+	case AwaitsLogDirsResponse:
 		return in.describeNoAnswer(obs)
 	case AwaitsConfirmation:
 		return fmt.Sprintf("is empty%s and is checked again at %s", explainMissingCordon(state), formatTime(h.Until))

@@ -14,7 +14,7 @@ func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 	t.Parallel()
 	later := func(changes ...change) scaledown.Input {
 		in := input(changes...)
-		in.Memory = scaledown.Decide(in).Memory
+		in.PreviousEvidence = scaledown.Decide(in).Memory
 		in.Observed.At = start.Add(3e9)
 		return in
 	}
@@ -50,8 +50,8 @@ func TestMessageSaysWhyABrokerCannotBeRemoved(t *testing.T) {
 			if diff := cmp.Diff(tc.want, d.Held[0].Message); diff != "" {
 				t.Errorf("message (-want +got):\n%s", diff)
 			}
-			if !strings.Contains(d.Message(scaledown.MovesUser), tc.want) {
-				t.Errorf("the condition leaves it out: %s", d.Message(scaledown.MovesUser))
+			if !strings.Contains(d.Message(scaledown.UserMovesReplicas), tc.want) {
+				t.Errorf("the condition leaves it out: %s", d.Message(scaledown.UserMovesReplicas))
 			}
 		})
 	}
@@ -75,7 +75,7 @@ func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T)
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			message := scaledown.Decide(tc.in).Message(scaledown.MovesUser)
+			message := scaledown.Decide(tc.in).Message(scaledown.UserMovesReplicas)
 			for _, want := range tc.want {
 				if !strings.Contains(message, want) {
 					t.Errorf("%q is not in: %s", want, message)
@@ -92,7 +92,7 @@ func TestBlockedScaleDownMessageGivesOnlyTheAdviceThatFitsTheCause(t *testing.T)
 
 func TestScaleDownMessageDoesNotSuggestARebalanceIfReplicasMoveAutomatically(t *testing.T) {
 	t.Parallel()
-	message := scaledown.Decide(input(holds(3), cordoned(3, 4))).Message(scaledown.MovesSluice)
+	message := scaledown.Decide(input(holds(3), cordoned(3, 4))).Message(scaledown.SluiceMovesReplicas)
 	if strings.Contains(message, "remove-brokers") || !strings.Contains(message, "Sluice moves the replicas") || !strings.Contains(message, "restore spec.replicas or spec.roles of the pool") {
 		t.Error(message)
 	}
@@ -100,11 +100,11 @@ func TestScaleDownMessageDoesNotSuggestARebalanceIfReplicasMoveAutomatically(t *
 
 func TestBlockedScaleDownMessageListsAtMostTenBrokers(t *testing.T) {
 	t.Parallel()
-	if message := scaledown.Decide(input(removing())).Message(scaledown.MovesUser); message != "" {
+	if message := scaledown.Decide(input(removing())).Message(scaledown.UserMovesReplicas); message != "" {
 		t.Errorf("nothing is held, and yet: %s", message)
 	}
 	many := input(removing(100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 111), unobservedPartitions)
-	message := scaledown.Decide(many).Message(scaledown.MovesUser)
+	message := scaledown.Decide(many).Message(scaledown.UserMovesReplicas)
 	if !strings.Contains(message, "broker 109 ") || strings.Contains(message, "broker 110 ") || !strings.Contains(message, "and 2 more brokers.") {
 		t.Errorf("want ten brokers named and two counted: %s", message)
 	}

@@ -40,8 +40,8 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	if in.Skip {
 		return d
 	}
-	uncommitted := brokerids.Union(in.Removing, in.LosingRole)
-	d.Cordon = brokerids.Union(uncommitted, in.Leaving)
+	uncommitted := brokerids.Union(in.RemovalRequested, in.LosingRole)
+	d.Cordon = brokerids.Union(uncommitted, in.RemovalCommitted)
 	if len(d.Cordon) == 0 {
 		return d
 	}
@@ -75,29 +75,29 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 
 // Input is the state on which Decide and FinishRemoval decide.
 type Input struct {
-	// Removing lists the brokers whose removal is requested but not committed. A removal is committed, once the brokers are
+	// RemovalRequested lists the brokers whose removal is requested but not committed. A removal is committed, once the brokers are
 	// known to be empty, by taking their IDs out of the pool's status.nodeIds.
-	Removing []int32
+	RemovalRequested []int32
 	// LosingRole lists the nodes that stay in the cluster but are to lose the broker role, if that change is not committed
 	// yet.
 	LosingRole []int32
-	// Leaving lists the brokers whose removal or loss of the broker role is committed in the pool's status, but that are
+	// RemovalCommitted lists the brokers whose removal or loss of the broker role is committed in the pool's status, but that are
 	// still registered or still have a terminating pod.
-	Leaving []int32
+	RemovalCommitted []int32
 	// Pods has the existing pods by node ID, including terminating pods.
 	Pods map[int32]Pod
 	// Observed is the observed state of the Kafka cluster.
 	Observed observed.Cluster
-	// VersionCordons reports whether the running version of Kafka supports cordons, which requires 4.3.0 or later.
-	VersionCordons bool
+	// VersionSupportsCordons reports whether the running version of Kafka supports cordons, which requires 4.3.0 or later.
+	VersionSupportsCordons bool
 	// Skip turns off the check that brokers are empty (annotation strimzi.io/skip-broker-scaledown-check).
 	Skip bool
 	// Interval and UncordonedInterval are the minimum times between the two observations that prove a broker empty, with and
 	// without a cordon. If they are zero, DefaultInterval and DefaultUncordonedInterval apply.
 	Interval, UncordonedInterval time.Duration
-	// Memory is what earlier observations have shown: Decision.Memory of the previous decision, or the zero value after the
+	// PreviousEvidence is what earlier observations have shown: Decision.PreviousEvidence of the previous decision, or the zero value after the
 	// operator has started.
-	Memory Evidence
+	PreviousEvidence Evidence
 }
 
 // Decision says what to do about the brokers that are being removed. All lists are sorted by broker ID.
@@ -112,7 +112,7 @@ type Decision struct {
 	// Observed reports whether the partitions could be observed. If not, Drain is based on the last observation that
 	// included the partitions.
 	Observed bool
-	// Memory must be passed to the next decision as Input.Memory.
+	// Memory must be passed to the next decision as Input.PreviousEvidence.
 	Memory Evidence
 	// RequeueAfter is when to check again; zero if no broker is being removed, or the check is turned off.
 	RequeueAfter time.Duration
@@ -156,8 +156,8 @@ const (
 	AwaitsFeatures Awaits = "Features"
 	// AwaitsCordon means that the broker does not yet report its log directories as cordoned.
 	AwaitsCordon Awaits = "Cordon"
-	// AwaitsAnswer means that the broker is not fenced, but did not answer whether it is cordoned.
-	AwaitsAnswer Awaits = "Answer"
+	// AwaitsLogDirsResponse means that the broker is not fenced, but did not answer whether it is cordoned.
+	AwaitsLogDirsResponse Awaits = "Answer"
 	// AwaitsConfirmation means that the broker was found empty, and a later observation must confirm that.
 	AwaitsConfirmation Awaits = "Confirmation"
 )
@@ -191,7 +191,7 @@ type brokerObservation struct {
 func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory, *Held) {
 	// The state says whether the broker is cordoned, cannot be cordoned, or is fenced. If that is undetermined, awaits says why.
 	state, awaits := obs.index.cordonStateOf(obs.id)
-	previous := in.Memory.brokers[obs.id]
+	previous := in.PreviousEvidence.brokers[obs.id]
 	history, isContinuous := previous.afterObservation(obs.at, state)
 	if obs.partitionsKnown {
 		history.hasReplicas = !obs.count.isEmpty()

@@ -102,7 +102,7 @@ func TestBrokerIsNotRemovedUntilTwoChecksInARowFindItEmpty(t *testing.T) {
 		"an observation without an answer from the broker restarts the wait": {
 			{at: 0, observe: cordoned(3), want: confirm},
 			{at: 5 * s, observe: cordoned(3), want: confirm},
-			{at: 10 * s, observe: silent(3), want: awaits{3: scaledown.AwaitsAnswer}},
+			{at: 10 * s, observe: silent(3), want: awaits{3: scaledown.AwaitsLogDirsResponse}},
 			{at: 15 * s, observe: cordoned(3), want: confirm},
 			{at: 20 * s, observe: cordoned(3), want: confirm},
 			{at: 25 * s, observe: cordoned(3), want: gone},
@@ -201,8 +201,8 @@ func TestBrokerIsNotRemovedUntilTwoChecksInARowFindItEmpty(t *testing.T) {
 			{at: 30 * s, observe: both(fenced(3), unready(3), silent(3)), want: gone},
 		},
 		"a broker without a pod that is not fenced yet is waited for": {
-			{at: 0, observe: both(noPod(3), silent(3)), want: awaits{3: scaledown.AwaitsAnswer}},
-			{at: 40 * s, observe: both(noPod(3), silent(3)), want: awaits{3: scaledown.AwaitsAnswer}},
+			{at: 0, observe: both(noPod(3), silent(3)), want: awaits{3: scaledown.AwaitsLogDirsResponse}},
+			{at: 40 * s, observe: both(noPod(3), silent(3)), want: awaits{3: scaledown.AwaitsLogDirsResponse}},
 			{at: 45 * s, observe: dead(3), want: confirm},
 			{at: 75 * s, observe: dead(3), want: gone},
 		},
@@ -237,7 +237,7 @@ func tell(t *testing.T, story []step, always ...change) {
 	for i, step := range story {
 		in := input(always...)
 		in.Observed.At = start.Add(step.at)
-		in.Memory = memory
+		in.PreviousEvidence = memory
 		step.observe(&in)
 		d := scaledown.Decide(in)
 		if diff := cmp.Diff(step.want, awaited(d)); diff != "" {
@@ -351,7 +351,7 @@ func TestScaleDownIsRequeuedToVerifyThatABrokerStaysEmpty(t *testing.T) {
 		if d.RequeueAfter != tc.want {
 			t.Errorf("at %v: observations again after %v, want %v", tc.at, d.RequeueAfter, tc.want)
 		}
-		in.Memory = d.Memory
+		in.PreviousEvidence = d.Memory
 	}
 }
 

@@ -38,8 +38,8 @@ func LostItsMachine(pod *corev1.Pod) bool {
 		})
 }
 
-// Refusal returns the scheduler's message for a pod that fits on no Node, and an empty string for any other pod.
-func Refusal(pod *corev1.Pod) string {
+// UnschedulableMessage returns the scheduler's message for a pod that fits on no Node, and an empty string for any other pod.
+func UnschedulableMessage(pod *corev1.Pod) string {
 	c := podCondition(pod, corev1.PodScheduled)
 	if c.Status != corev1.ConditionFalse || c.Reason != corev1.PodReasonUnschedulable {
 		return ""
@@ -50,7 +50,7 @@ func Refusal(pod *corev1.Pod) string {
 // schedulerMessageContains reports whether the scheduler's message contains one of the phrases. It has to match text, because
 // the scheduler uses the same reason for every unschedulable pod.
 func schedulerMessageContains(pod *corev1.Pod, phrases ...string) bool {
-	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(Refusal(pod), phrase) })
+	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(UnschedulableMessage(pod), phrase) })
 }
 
 // IsTiedByVolume reports whether the scheduler has ruled out Nodes because a volume of the pod is not available there. The
@@ -73,7 +73,7 @@ func PVCs(pod *corev1.Pod, byName map[string]*corev1.PersistentVolumeClaim) (pvc
 // if the scheduler refuses the pod for another reason, such as too little CPU. In that case, the PVC is not the cause: with
 // the binding mode WaitForFirstConsumer, a PVC stays unbound until its pod is scheduled.
 func AwaitedPVC(pod *corev1.Pod, byName map[string]*corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
-	hasOtherReason := Refusal(pod) != "" &&
+	hasOtherReason := UnschedulableMessage(pod) != "" &&
 		!schedulerMessageContains(pod, "unbound immediate PersistentVolumeClaims", "persistent volumes to bind", "enough free storage")
 	if pod.Spec.NodeName != "" || hasOtherReason {
 		return nil

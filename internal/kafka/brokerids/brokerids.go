@@ -9,8 +9,8 @@ func Union(lists ...[]int32) []int32 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// Both returns the intersection of ids and others, in the order of ids.
-func Both(ids, others []int32) []int32 {
+// Intersection returns the intersection of ids and others, in the order of ids.
+func Intersection(ids, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return !slices.Contains(others, id) })
 }
 

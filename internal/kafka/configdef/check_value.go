@@ -17,9 +17,9 @@ import (
 var (
 	// ErrType marks a value of the wrong type.
 	ErrType = errors.New("the value has the wrong type for the option")
-	// ErrNoNumber is the ErrType for a numeric config whose value cannot be parsed as a number at all, such as "7d" or an
+	// ErrUnparsableNumber is the ErrType for a numeric config whose value cannot be parsed as a number at all, such as "7d" or an
 	// integer of more than 64 bits. An integer that is only too large for an INT or SHORT config is a plain ErrType.
-	ErrNoNumber = fmt.Errorf("%w: it is not a number, or the number is too large to parse", ErrType)
+	ErrUnparsableNumber = fmt.Errorf("%w: it is not a number, or the number is too large to parse", ErrType)
 	// ErrRange marks a value of the right type that the config does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )
@@ -71,7 +71,7 @@ func (o Option) validate(value string) valueError {
 	case Double:
 		n, ok := parseDouble(value)
 		if !ok {
-			return valueError{kind: ErrNoNumber}
+			return valueError{kind: ErrUnparsableNumber}
 		}
 		return o.validateNumber(n, trimLikeJava(value))
 	case List:
@@ -97,9 +97,9 @@ func (o Option) explainInvalidInteger(value string) valueError {
 		// The value overflows an int64 (ParseInt then returns MaxInt64). That may not be the user's mistake: kubectl apply can
 		// round a number to a double, which turns 9223372036854775807, Kafka's default for some configs, into
 		// 9223372036854776000.
-		return valueError{ErrNoNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
+		return valueError{ErrUnparsableNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
 	default:
-		return valueError{kind: ErrNoNumber}
+		return valueError{kind: ErrUnparsableNumber}
 	}
 }
 
@@ -144,7 +144,7 @@ func (o Option) validateList(list []string) valueError {
 	if o.NotEmpty && len(list) == 0 {
 		return valueError{kind: ErrRange}
 	}
-	if o.Form == formThrottled {
+	if o.SpecialSyntax == formThrottled {
 		return validateThrottledReplicas(list)
 	}
 	seen := make(map[string]bool, len(list))
@@ -180,7 +180,7 @@ func (o Option) describeValidValues() string {
 		return "true or false"
 	case o.Type == Class:
 		return "the name of a Java class"
-	case o.Form == formThrottled:
+	case o.SpecialSyntax == formThrottled:
 		return "* or a comma-separated list of partition:broker"
 	case o.Type == List:
 		return o.describeValidList()

@@ -111,7 +111,7 @@ func TestClosestTopicConfigNameIsSuggestedForATypo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, ok := words.Nearest(tc.name, TopicNames())
+			got, ok := words.NearestSpelling(tc.name, TopicConfigNames())
 			if got != tc.want || ok != (tc.want != "") {
 				t.Errorf("got %q, %v", got, ok)
 			}
@@ -145,6 +145,6 @@ func FuzzCheck(f *testing.F) {
 				t.Fatalf("blanks around %q make it wrong", value)
 			}
 		}
-		words.Nearest(name, TopicNames())
+		words.NearestSpelling(name, TopicConfigNames())
 	})
 }

@@ -44,7 +44,7 @@ func TestMetadataVersionStringsAreValidatedAndCompared(t *testing.T) {
 		"a line of its own after it": {"4.3\n", false},
 		"nothing":                    {"", false},
 	} {
-		if got := MetadataVersionForm(tc.text); got != tc.want {
+		if got := IsWellFormedMetadataVersion(tc.text); got != tc.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -61,7 +61,7 @@ func TestMetadataVersionStringsAreValidatedAndCompared(t *testing.T) {
 		t.Errorf("latest is %s", r.LatestMetadataVersion())
 	}
 	for version, want := range map[string]bool{"4.3-IV0": true, "4.3": true, "3.7-IV4": true, "4.3-IV1": false, "4.4-IV0": false, "4.4": false, "3.2": false, "4": false} {
-		if got := r.RunsAt(version); got != want {
+		if got := r.SupportsMetadataVersion(version); got != want {
 			t.Errorf("4.3.2 runs at %s: %v", version, got)
 		}
 	}

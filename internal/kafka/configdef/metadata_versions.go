@@ -17,9 +17,9 @@ func (r Release) LatestMetadataVersion() string {
 	return r.MetadataVersions[len(r.MetadataVersions)-1]
 }
 
-// MetadataVersionForm reports whether text is a well-formed metadata version, such as "4.3-IV0", or "4.3" for the newest
+// IsWellFormedMetadataVersion reports whether text is a well-formed metadata version, such as "4.3-IV0", or "4.3" for the newest
 // metadata version of Kafka 4.3. It does not check that the version exists.
-func MetadataVersionForm(text string) bool {
+func IsWellFormedMetadataVersion(text string) bool {
 	return metadataVersionPattern.MatchString(text)
 }
 
@@ -52,9 +52,9 @@ func atoiOrZero(digits string) int {
 	return n
 }
 
-// RunsAt reports whether the release supports a metadata version. A version without the -IV suffix stands for the newest of its
+// SupportsMetadataVersion reports whether the release supports a metadata version. A version without the -IV suffix stands for the newest of its
 // minor version, as in Kafka's MetadataVersion.fromVersionString.
-func (r Release) RunsAt(version string) bool {
+func (r Release) SupportsMetadataVersion(version string) bool {
 	return slices.ContainsFunc(r.MetadataVersions, func(v string) bool {
 		minor, _, _ := strings.Cut(v, "-")
 		return v == version || minor == version

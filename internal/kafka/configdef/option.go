@@ -57,9 +57,9 @@ type Option struct {
 	Unique bool `json:"unique,omitempty"`
 	// NoEmptyItem reports whether a list with an empty item is refused.
 	NoEmptyItem bool `json:"noEmptyItem,omitempty"`
-	// Form names a special syntax of the value that the other fields cannot describe. The only such syntax is
+	// SpecialSyntax names a special syntax of the value that the other fields cannot describe. The only such syntax is
 	// "throttled-replicas", for lists of throttled replicas.
-	Form string `json:"form,omitempty"`
+	SpecialSyntax string `json:"form,omitempty"`
 	// Update says how a change takes effect on a broker.
 	Update Update `json:"update,omitempty"`
 	// Internal configs are for Kafka's own tests, and not documented.

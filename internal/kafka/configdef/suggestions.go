@@ -31,7 +31,7 @@ func (o Option) guessIntendedValues(value string) []string {
 	case o.Type == Short || o.Type == Int || o.Type == Long:
 		return guessIntegers(o.Name, value)
 	case len(o.Values) > 0:
-		if closestValue, ok := words.Nearest(value, o.Values); ok {
+		if closestValue, ok := words.NearestSpelling(value, o.Values); ok {
 			return []string{closestValue}
 		}
 	}
@@ -112,7 +112,7 @@ func (o Option) describeUnit() string {
 
 // formatItemSuggestion is like formatSuggestion, for one misspelled item of a list.
 func (o Option) formatItemSuggestion(item string) string {
-	if closestValue, ok := words.Nearest(item, o.Values); ok {
+	if closestValue, ok := words.NearestSpelling(item, o.Values); ok {
 		return ": write " + closestValue
 	}
 	return ""

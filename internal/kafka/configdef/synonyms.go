@@ -25,8 +25,8 @@ func (s Synonym) Convert(value string) string {
 	return strconv.FormatInt(min(n, math.MaxInt64/s.Factor)*s.Factor, 10)
 }
 
-// NewestTopic returns the definition of a topic config from the newest Kafka version that has the config.
-func NewestTopic(name string) (Option, bool) {
+// NewestTopicConfig returns the definition of a topic config from the newest Kafka version that has the config.
+func NewestTopicConfig(name string) (Option, bool) {
 	var newest versionedOption
 	for _, v := range loadTable().topic[name] {
 		// releaseMask has a bit for each Kafka release, with higher bits for newer releases, so the largest mask wins.
@@ -40,10 +40,10 @@ func NewestTopic(name string) (Option, bool) {
 	return *newest.option, true
 }
 
-// TopicOfSynonym returns the topic config whose default a broker config provides.
-func TopicOfSynonym(brokerConfig string) (Option, bool) {
+// TopicConfigOfSynonym returns the topic config whose default a broker config provides.
+func TopicConfigOfSynonym(brokerConfig string) (Option, bool) {
 	for _, name := range loadTable().topicNames {
-		option, _ := NewestTopic(name)
+		option, _ := NewestTopicConfig(name)
 		for _, s := range option.Synonyms {
 			if s.Name == brokerConfig {
 				return option, true

@@ -34,14 +34,14 @@ type Table struct {
 	Releases []Release `json:"releases"`
 	// Topic and Broker hold the definitions of topic configs and broker configs, sorted by name. Several definitions with the
 	// same name are sorted by the oldest release that they apply to.
-	Topic  []Definition `json:"topic"`
-	Broker []Definition `json:"broker"`
+	Topic  []TableEntry `json:"topic"`
+	Broker []TableEntry `json:"broker"`
 }
 
-// Definition is one entry of the stored Table: an Option, with the releases that share it.
-type Definition struct {
-	// In lists the Kafka versions that have this definition.
-	In []string `json:"in"`
+// TableEntry is one entry of the stored Table: an Option, with the releases that share it.
+type TableEntry struct {
+	// KafkaVersions lists the Kafka versions that have this definition.
+	KafkaVersions []string `json:"in"`
 	Option
 }
 
@@ -100,12 +100,12 @@ func parseTable(data []byte) (indexedTable, error) {
 	return t, nil
 }
 
-func buildIndex(definitions []Definition, releaseBits map[string]uint64) (optionIndex, error) {
+func buildIndex(definitions []TableEntry, releaseBits map[string]uint64) (optionIndex, error) {
 	byName := make(optionIndex, len(definitions))
 	for i := range definitions {
 		d := &definitions[i]
 		v := versionedOption{option: &d.Option}
-		for _, version := range d.In {
+		for _, version := range d.KafkaVersions {
 			bit, ok := releaseBits[version]
 			if !ok {
 				return nil, fmt.Errorf("option %s is listed for kafka %s, which is not a release in the table", d.Name, version)
@@ -123,16 +123,16 @@ func Topic(version, name string) (Option, bool) {
 	return loadTable().topic.find(version, name)
 }
 
-// Broker is like Topic, for a broker config. For a per-listener config, first remove the prefix with OfListener.
+// Broker is like Topic, for a broker config. For a per-listener config, first remove the prefix with SplitListenerConfigName.
 func Broker(version, name string) (Option, bool) {
 	return loadTable().broker.find(version, name)
 }
 
-// TopicNames are the names of all topic configs in any known version, sorted.
-func TopicNames() []string { return slices.Clone(loadTable().topicNames) }
+// TopicConfigNames are the names of all topic configs in any known version, sorted.
+func TopicConfigNames() []string { return slices.Clone(loadTable().topicNames) }
 
-// BrokerNames are the names of all broker configs in any known version, sorted.
-func BrokerNames() []string { return slices.Clone(loadTable().brokerNames) }
+// BrokerConfigNames are the names of all broker configs in any known version, sorted.
+func BrokerConfigNames() []string { return slices.Clone(loadTable().brokerNames) }
 
 func (x optionIndex) find(version, name string) (Option, bool) {
 	release := releaseIndex(version)
@@ -147,9 +147,9 @@ func (x optionIndex) find(version, name string) (Option, bool) {
 	return Option{}, false
 }
 
-// OfListener splits the name of a per-listener config, such as listener.name.plain-9092.max.connections (LISTENER_CONFIG_REGEX
+// SplitListenerConfigName splits the name of a per-listener config, such as listener.name.plain-9092.max.connections (LISTENER_CONFIG_REGEX
 // in Kafka's org.apache.kafka.server.config.DynamicBrokerConfig).
-func OfListener(name string) (listener, option string, ok bool) {
+func SplitListenerConfigName(name string) (listener, option string, ok bool) {
 	rest, ok := strings.CutPrefix(name, "listener.name.")
 	if !ok {
 		return "", "", false

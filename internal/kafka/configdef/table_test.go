@@ -26,12 +26,12 @@ func TestEachKafkaVersionHasTheExpectedNumberOfConfigs(t *testing.T) {
 			t.Errorf("%s is no release", version)
 		}
 		got := counts{metadata: len(release.MetadataVersions)}
-		for _, name := range TopicNames() {
+		for _, name := range TopicConfigNames() {
 			if _, ok := Topic(version, name); ok {
 				got.topic++
 			}
 		}
-		for _, name := range BrokerNames() {
+		for _, name := range BrokerConfigNames() {
 			o, ok := Broker(version, name)
 			if !ok {
 				continue
@@ -96,10 +96,10 @@ func TestConfigIsFoundOnlyInTheKafkaVersionsThatHaveIt(t *testing.T) {
 func TestDefaultValueOfEveryConfigPassesValidation(t *testing.T) {
 	t.Parallel()
 	for _, version := range Versions() {
-		for _, name := range TopicNames() {
+		for _, name := range TopicConfigNames() {
 			checkDefault(t, version, name, Topic)
 		}
-		for _, name := range BrokerNames() {
+		for _, name := range BrokerConfigNames() {
 			checkDefault(t, version, name, Broker)
 		}
 	}
@@ -137,12 +137,12 @@ func TestConfigTableIsRejectedWhenItsVersionDataIsIncomplete(t *testing.T) {
 
 func TestBrokerConfigNamesAreReturnedAsASortedCopyWithoutDuplicates(t *testing.T) {
 	t.Parallel()
-	names := BrokerNames()
+	names := BrokerConfigNames()
 	if !slices.IsSorted(names) || len(slices.Compact(slices.Clone(names))) != len(names) {
 		t.Error("the names are not in order, or stand twice")
 	}
 	names[0] = "changed"
-	if BrokerNames()[0] == "changed" {
+	if BrokerConfigNames()[0] == "changed" {
 		t.Error("a caller can change the table")
 	}
 	if strings.Join(Versions(), " ") != "4.0.2 4.1.2 4.2.2 4.3.2 4.4.0" || Latest() != "4.4.0" {
@@ -152,12 +152,12 @@ func TestBrokerConfigNamesAreReturnedAsASortedCopyWithoutDuplicates(t *testing.T
 
 func TestPerListenerConfigNameIsSplitIntoListenerAndConfig(t *testing.T) {
 	t.Parallel()
-	listener, option, ok := OfListener("listener.name.plain-9092.max.connections")
+	listener, option, ok := SplitListenerConfigName("listener.name.plain-9092.max.connections")
 	if listener != "plain-9092" || option != "max.connections" || !ok {
 		t.Errorf("got %q, %q, %v", listener, option, ok)
 	}
 	for _, name := range []string{"listener.name.plain", "listener.names", "max.connections", ""} {
-		if _, _, ok := OfListener(name); ok {
+		if _, _, ok := SplitListenerConfigName(name); ok {
 			t.Errorf("%q is an option of a listener", name)
 		}
 	}

@@ -43,7 +43,7 @@ func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) L
 	listed, unlisted := map[string]bool{}, map[string]bool{}
 	partitions, _ := v.Partitions.Get()
 	for i := range partitions {
-		if p := &partitions[i]; p.Unlisted {
+		if p := &partitions[i]; p.MissingFromMetadata {
 			unlisted[p.Topic] = true
 		} else {
 			listed[p.Topic] = true
@@ -57,7 +57,7 @@ func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) L
 		unlisted map[string]bool
 	}
 	running := slices.DeleteFunc(slices.Clone(v.Registration.Brokers), func(b observed.Broker) bool { return b.Fenced })
-	answers := observed.AskEach(running, func(b observed.Broker) answer {
+	answers := observed.MapConcurrently(running, func(b observed.Broker) answer {
 		dirs, err := kafka.Replicas(ctx, b.ID)
 		a := answer{observed.From(dirs, err), map[string]bool{}}
 		for i := range dirs {
@@ -80,7 +80,7 @@ func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) L
 	maps.DeleteFunc(unlisted, func(topic string, _ bool) bool { return listed[topic] })
 	if logs.Unlisted = slices.Sorted(maps.Keys(unlisted)); len(logs.Unlisted) > 0 {
 		// Ask the same broker that reported the view's metadata, because another broker may know different topics.
-		logs.Hidden = observed.From(kafka.HiddenTopics(v.AtSource(ctx), logs.Unlisted))
+		logs.Hidden = observed.From(kafka.HiddenTopics(v.PinToSourceBroker(ctx), logs.Unlisted))
 	}
 	return logs
 }

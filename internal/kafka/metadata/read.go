@@ -129,7 +129,7 @@ func readFirstReachableBroker(
 func readBrokerMetadata(
 	ctx context.Context, kafka Kafka, broker int32, registration *observed.Registration,
 ) (*brokerMetadata, error) {
-	ctx = observed.WithSource(ctx, broker)
+	ctx = observed.WithPinnedBroker(ctx, broker)
 	if registration == nil {
 		probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()

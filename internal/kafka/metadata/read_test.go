@@ -40,7 +40,7 @@ func TestMetadataIsNeverReadFromABrokerCutOffFromTheControllers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		partitions, err := v.Current()
+		partitions, err := v.FreshPartitions()
 		if b, _ := v.Registration.Broker(2); err != nil || !b.Fenced || slices.Contains(partitions[0].InSync, 2) {
 			t.Errorf("%+v, %+v, %v", v.Registration, partitions, err)
 		}
@@ -53,7 +53,7 @@ func TestMetadataIsStaleIfTwoBrokersDisagreeInTwoConsecutiveReads(t *testing.T) 
 	c.Stick(1, true)
 	c.Kill(2)
 	c.Step(time.Minute)
-	if _, err := confirmed(t, c).Current(); !errors.Is(err, observed.ErrStaleMetadata) {
+	if _, err := confirmed(t, c).FreshPartitions(); !errors.Is(err, observed.ErrStaleMetadata) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -67,7 +67,7 @@ func (b busy) Partitions(ctx context.Context) ([]observed.Partition, error) {
 }
 
 func TestMetadataThatChangesBetweenReadsIsNotReportedAsStale(t *testing.T) {
-	if _, err := confirmed(t, busy{newCluster()}).Current(); err != nil {
+	if _, err := confirmed(t, busy{newCluster()}).FreshPartitions(); err != nil {
 		t.Error(err)
 	}
 }
@@ -76,14 +76,14 @@ func TestMetadataThatChangesBetweenReadsIsNotReportedAsStale(t *testing.T) {
 type onlyBootstrap struct{ *simulated.Cluster }
 
 func (o onlyBootstrap) DescribeCluster(ctx context.Context) (observed.Registration, error) {
-	if _, chosen := observed.Source(ctx); chosen {
+	if _, chosen := observed.PinnedBroker(ctx); chosen {
 		return observed.Registration{}, errors.New("no route to the host")
 	}
 	return o.Cluster.DescribeCluster(ctx)
 }
 
 func (o onlyBootstrap) Partitions(ctx context.Context) ([]observed.Partition, error) {
-	if _, chosen := observed.Source(ctx); chosen {
+	if _, chosen := observed.PinnedBroker(ctx); chosen {
 		return nil, errors.New("no route to the host")
 	}
 	return o.Cluster.Partitions(ctx)
@@ -91,12 +91,12 @@ func (o onlyBootstrap) Partitions(ctx context.Context) ([]observed.Partition, er
 
 func TestMetadataFromABootstrapServerIsTrustedOnlyIfAllBrokersAreCaughtUp(t *testing.T) {
 	c := newCluster()
-	if _, err := confirmed(t, onlyBootstrap{c}).Current(); err != nil {
+	if _, err := confirmed(t, onlyBootstrap{c}).FreshPartitions(); err != nil {
 		t.Errorf("while all are caught up: %v", err)
 	}
 	c.CutOff(2)
 	c.Step(time.Minute)
-	if _, err := confirmed(t, onlyBootstrap{c}).Current(); !errors.Is(err, observed.ErrStaleMetadata) {
+	if _, err := confirmed(t, onlyBootstrap{c}).FreshPartitions(); !errors.Is(err, observed.ErrStaleMetadata) {
 		t.Errorf("while one is cut off: %v", err)
 	}
 }
@@ -114,7 +114,7 @@ func TestMissingActiveControllerIsDistinguishedFromAnUnreadableQuorum(t *testing
 	}
 	c.Kill(0)
 	c.Kill(1)
-	if _, err := confirmed(t, c).Current(); !errors.Is(err, observed.ErrNoActiveController) {
+	if _, err := confirmed(t, c).FreshPartitions(); !errors.Is(err, observed.ErrNoActiveController) {
 		t.Errorf("without a majority: %v", err)
 	}
 }

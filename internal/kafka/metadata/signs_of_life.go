@@ -53,6 +53,6 @@ func (v *View) isAnyNodeUnconfirmed(cutoff time.Time) bool {
 // isEveryNodeCaughtUp reports whether all voters and all unfenced brokers are caught up.
 func (v *View) isEveryNodeCaughtUp() bool {
 	quorum, _ := v.Quorum.Get()
-	return quorum.CaughtUpWithout() == len(quorum.Voters) &&
+	return quorum.CountCaughtUpVoters() == len(quorum.Voters) &&
 		!slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return !b.Fenced && quorum.IsBehind(b.ID) })
 }

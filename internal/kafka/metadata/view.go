@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Kafka has the calls that Read makes. They honor observed.WithSource, and each has its own timeout.
+// Kafka has the calls that Read makes. They honor observed.WithPinnedBroker, and each has its own timeout.
 type Kafka interface {
 	// DescribeCluster reads the registered brokers, fenced brokers included.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
@@ -42,8 +42,8 @@ type View struct {
 	sourceBroker *int32
 }
 
-// Current returns the partitions if they were read and are not stale.
-func (v *View) Current() ([]observed.Partition, error) {
+// FreshPartitions returns the partitions if they were read and are not stale.
+func (v *View) FreshPartitions() ([]observed.Partition, error) {
 	if err := cmp.Or(v.Partitions.Err(), v.Stale); err != nil {
 		return nil, err
 	}
@@ -51,12 +51,12 @@ func (v *View) Current() ([]observed.Partition, error) {
 	return partitions, nil
 }
 
-// AtSource returns a context that pins further reads to the broker whose metadata the view holds.
-func (v *View) AtSource(ctx context.Context) context.Context {
+// PinToSourceBroker returns a context that pins further reads to the broker whose metadata the view holds.
+func (v *View) PinToSourceBroker(ctx context.Context) context.Context {
 	if v.sourceBroker == nil {
 		return ctx
 	}
-	return observed.WithSource(ctx, *v.sourceBroker)
+	return observed.WithPinnedBroker(ctx, *v.sourceBroker)
 }
 
 // caughtUpBrokers returns the unfenced brokers that are not known to be behind the controllers' metadata log.

@@ -11,9 +11,9 @@ import (
 // maxConcurrentBrokers limits how many brokers are asked concurrently.
 const maxConcurrentBrokers = 16
 
-// AskEach calls ask concurrently for each broker, and waits for all calls. ask must put any error into its result, so that one
+// MapConcurrently calls ask concurrently for each broker, and waits for all calls. ask must put any error into its result, so that one
 // failing broker does not keep the remaining brokers from being asked.
-func AskEach[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
+func MapConcurrently[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
 	answers := make(map[B]A, len(brokers))
 	var mu sync.Mutex
 	var group errgroup.Group

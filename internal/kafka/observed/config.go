@@ -43,12 +43,12 @@ type ConfigSource int8
 const (
 	// SourceBroker was set dynamically on this broker.
 	SourceBroker ConfigSource = 2
-	// SourceDefault was set dynamically for all brokers (the cluster-wide default).
-	SourceDefault ConfigSource = 3
+	// SourceClusterWide was set dynamically for all brokers (the cluster-wide default).
+	SourceClusterWide ConfigSource = 3
 	// SourceStatic is from the config file that the broker read at startup.
 	SourceStatic ConfigSource = 4
-	// SourceKafka is Kafka's own default.
-	SourceKafka ConfigSource = 5
+	// SourceKafkaDefault is Kafka's own default.
+	SourceKafkaDefault ConfigSource = 5
 )
 
 // TopicConfigs are the configs of a topic, by name.

@@ -102,10 +102,10 @@ type Partition struct {
 	InSync []int32
 	// Adding and Removing are the replicas that an ongoing reassignment adds and removes. Both are subsets of Replicas.
 	Adding, Removing []int32
-	// Unlisted reports that the metadata did not list the partition, and that it is known only from its reassignment. Either
+	// MissingFromMetadata reports that the metadata did not list the partition, and that it is known only from its reassignment. Either
 	// the Kafka user may not describe the topic, or the topic was just created or deleted. TopicID, Leader and InSync are
 	// unknown.
-	Unlisted bool
+	MissingFromMetadata bool
 }
 
 // LogDir is one log directory of a broker (DescribeLogDirs, KIP-1066 for

@@ -68,8 +68,8 @@ func (q Quorum) IsBehind(id int32) bool {
 	return !slices.ContainsFunc(q.Voters, isCaughtUp) && !slices.ContainsFunc(q.Observers, isCaughtUp)
 }
 
-// CaughtUpWithout returns how many caught-up voters would remain if the given nodes were stopped.
-func (q Quorum) CaughtUpWithout(stopped ...int32) (n int) {
+// CountCaughtUpVoters returns how many caught-up voters would remain if the given nodes were stopped.
+func (q Quorum) CountCaughtUpVoters(stopped ...int32) (n int) {
 	for _, v := range q.Voters {
 		if !q.IsBehind(v.ID) && !slices.Contains(stopped, v.ID) {
 			n++

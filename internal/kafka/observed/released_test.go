@@ -15,7 +15,7 @@ func TestBrokerDemotedByAnEarlierSluiceReleaseStaysDemoted(t *testing.T) {
 	if !config.Demotes(1) || config.Demotes(0) {
 		t.Errorf("%s does not demote exactly broker 1", name)
 	}
-	if removed := observed.DemotionMark(1); removed != name {
+	if removed := observed.DemotionConfigName(1); removed != name {
 		t.Errorf("a promotion removes %s, and leaves %s", removed, name)
 	}
 }

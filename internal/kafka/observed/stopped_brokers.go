@@ -35,13 +35,13 @@ func (r Registration) WithStopped(partitions []Partition, knownBrokers ...int32)
 	return r
 }
 
-// StrayLogs returns a hint to append to a message about a stray log: a log that is on a broker's disk although the broker is
+// StrayLogHint returns a hint to append to a message about a stray log: a log that is on a broker's disk although the broker is
 // not a replica of the partition.
 //
 // The hint applies only with ZooKeeper. There, the controller asks a broker only once to delete a log, so a broker that was
 // down keeps the log (KafkaController.stopRemovedReplicasOfReassignedPartition). Kafka 4 cannot use ZooKeeper, so the result
 // is empty unless beforeKafka4 is true. Callers pass Registration.OnlyRunning, which is true only before Kafka 4.
-func StrayLogs(beforeKafka4 bool) string {
+func StrayLogHint(beforeKafka4 bool) string {
 	if !beforeKafka4 {
 		return ""
 	}

@@ -16,14 +16,14 @@ type ListedGroup struct {
 	// Type is classic, consumer, share or streams.
 	Type       string
 	HasMembers bool
-	// WithShareOffsets is set by a caller of DescribeGroups that needs the start offsets of a share group. They are optional
+	// ShareOffsetsRequested is set by a caller of DescribeGroups that needs the start offsets of a share group. They are optional
 	// because the coordinator has to fetch them from other brokers.
-	WithShareOffsets bool
+	ShareOffsetsRequested bool
 }
 
-// GroupsAtOnce is how many groups to describe in one request. It bounds the size of the response, which has all their members
+// MaxGroupsPerRequest is how many groups to describe in one request. It bounds the size of the response, which has all their members
 // and committed offsets.
-const GroupsAtOnce = 250
+const MaxGroupsPerRequest = 250
 
 // Member is a consumer in a group.
 type Member struct {
@@ -42,7 +42,7 @@ type Group struct {
 	Assigned []TopicPartition
 	Members  []Member
 	// Commits are sorted by partition. For a share group, they are the start offsets, which are read only if
-	// ListedGroup.WithShareOffsets is set.
+	// ListedGroup.ShareOffsetsRequested is set.
 	Commits []Commit
 	// Err is why assignments or commits are missing.
 	Err error
@@ -58,8 +58,8 @@ type Commit struct {
 // Kafka could not read. Kafka reports both alike (GroupCoordinatorService.computeShareGroupLagAndBuildResponse).
 const UnknownShareOffset = -1
 
-// Storage has the settings of a topic that make brokers store its records differently from how they were produced.
-type Storage struct {
+// CompactionAndCompression has the settings of a topic that make brokers store its records differently from how they were produced.
+type CompactionAndCompression struct {
 	// Compacted reports that cleanup.policy has "compact".
 	Compacted bool
 	// Recompressed reports that compression.type is not "producer".
@@ -78,7 +78,7 @@ type GroupReader interface {
 func EachGroup(ctx context.Context, r GroupReader, broker int32, listed []ListedGroup) iter.Seq[Group] {
 	return func(yield func(Group) bool) {
 		var brokerErr error
-		for batch := range slices.Chunk(listed, GroupsAtOnce) {
+		for batch := range slices.Chunk(listed, MaxGroupsPerRequest) {
 			var groups []Group
 			if brokerErr == nil {
 				groups = r.DescribeGroups(ctx, broker, batch)

@@ -57,7 +57,7 @@ func parseClientProperties(text string) (File, error) {
 	if len(values) == 0 {
 		f.warn("the file has no keys, so connections are not encrypted, and there is no login")
 	}
-	protocolName := ProtocolPlain // as in Kafka's own clients
+	protocolName := ProtocolPlaintext // as in Kafka's own clients
 	if f.hasKey(KeySecurityProtocol) {
 		protocolName = strings.ToUpper(f.value(KeySecurityProtocol))
 	}

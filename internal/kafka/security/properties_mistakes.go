@@ -163,7 +163,7 @@ func (e entry) intendedProtocol(hasProtocolKey bool) string {
 	}
 	switch {
 	case strings.Contains(text, "sasl_plaintext"):
-		return ProtocolSASLPlain
+		return ProtocolSASLPlaintext
 	case strings.Contains(text, "plaintext"):
 		return ""
 	}

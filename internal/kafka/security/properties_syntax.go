@@ -52,7 +52,7 @@ func readText(path string, expectedEncoding encoding.Encoding) (string, error) {
 	}
 	// A zero byte among the first four bytes indicates UTF-16 or UTF-32. Convert such a file to UTF-8.
 	if bytes.Contains(raw[:min(4, len(raw))], []byte{0}) {
-		raw, expectedEncoding = textfile.Plain(raw), encoding.Nop
+		raw, expectedEncoding = textfile.ToUTF8(raw), encoding.Nop
 	}
 	raw = bytes.ReplaceAll(raw, []byte("\ufeff"), nil)
 	decoded, err := expectedEncoding.NewDecoder().Bytes(raw)

@@ -9,18 +9,18 @@ const KeySecurityProtocol = "security.protocol"
 
 // Values of KeySecurityProtocol, as in Kafka's clients (SecurityProtocol).
 const (
-	ProtocolPlain     = "PLAINTEXT"
-	ProtocolTLS       = "SSL"
-	ProtocolSASLPlain = "SASL_PLAINTEXT"
-	ProtocolSASLTLS   = "SASL_SSL"
+	ProtocolPlaintext     = "PLAINTEXT"
+	ProtocolTLS           = "SSL"
+	ProtocolSASLPlaintext = "SASL_PLAINTEXT"
+	ProtocolSASLTLS       = "SASL_SSL"
 )
 
 // protocols says for each value of KeySecurityProtocol whether it uses TLS and whether it uses SASL.
 var protocols = map[string]struct{ usesTLS, usesSASL bool }{
-	ProtocolPlain:     {},
-	ProtocolTLS:       {usesTLS: true},
-	ProtocolSASLPlain: {usesSASL: true},
-	ProtocolSASLTLS:   {usesTLS: true, usesSASL: true},
+	ProtocolPlaintext:     {},
+	ProtocolTLS:           {usesTLS: true},
+	ProtocolSASLPlaintext: {usesSASL: true},
+	ProtocolSASLTLS:       {usesTLS: true, usesSASL: true},
 }
 
 // applySecurityProtocol checks that the Secret's security.protocol agrees with the TLS and SASL settings in config, which were
@@ -45,7 +45,7 @@ func (r *secretReader) applySecurityProtocol(config *Config) {
 }
 
 func (r *secretReader) recordUnknownProtocol() {
-	r.recordError(KeySecurityProtocol, "must be one of %s, %s, %s, %s", ProtocolPlain, ProtocolTLS, ProtocolSASLPlain, ProtocolSASLTLS)
+	r.recordError(KeySecurityProtocol, "must be one of %s, %s, %s, %s", ProtocolPlaintext, ProtocolTLS, ProtocolSASLPlaintext, ProtocolSASLTLS)
 }
 
 // tlsForProtocol returns the TLS settings that fit the protocol, or nil if the protocol does not use TLS.

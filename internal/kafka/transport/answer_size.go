@@ -72,7 +72,7 @@ func (c *sizeLimitedConn) checkNextResponse() error {
 	}
 	size := binary.BigEndian.Uint32(start[:])
 	if size > maxResponseBytes {
-		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka", ErrNotAnswered, size, maxResponseBytes)
+		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka", ErrUnusableResponse, size, maxResponseBytes)
 	}
 	bodyStart := start[4 : 4+min(int(size), len(start)-4)]
 	if _, err := io.ReadFull(c.Conn, bodyStart); err != nil {
@@ -81,7 +81,7 @@ func (c *sizeLimitedConn) checkNextResponse() error {
 	if len(bodyStart) >= 4 {
 		if version, ok := c.metadataVersions.LoadAndDelete(binary.BigEndian.Uint32(bodyStart)); ok &&
 			countBrokers(bodyStart[4:], version.(uint16)) > MaxBrokers {
-			return fmt.Errorf("%w: a broker lists more than %d brokers", ErrNotAnswered, MaxBrokers)
+			return fmt.Errorf("%w: a broker lists more than %d brokers", ErrUnusableResponse, MaxBrokers)
 		}
 	}
 	c.readAhead, c.remainingBytes = start[:4+len(bodyStart)], int(size)-len(bodyStart)

@@ -108,7 +108,7 @@ func (i *issuer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func iam(t *testing.T, keys security.SASL, timeout time.Duration) sasl.Mechanism {
 	t.Helper()
 	keys.Mechanism = security.MechanismAWSMSKIAM
-	mechanism, err := Login(keys, timeout)
+	mechanism, err := NewMechanism(keys, timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestAWSErrorDoesNotRevealTheOutputOfACredentialProcess(t *testing.T) {
 func TestAWSEnvironmentIsIgnoredWhenAccessKeysAreConfigured(t *testing.T) {
 	i := startIssuer(t, "Pod Identity")
 	t.Setenv("AWS_PROFILE", "missing") // loading the configuration fails
-	if _, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM}, time.Minute); err == nil {
+	if _, err := NewMechanism(security.SASL{Mechanism: security.MechanismAWSMSKIAM}, time.Minute); err == nil {
 		t.Error("a profile that does not exist is accepted")
 	}
 	got, err := signer(t.Context(), iam(t, security.SASL{Username: "TENANT", Password: "tell-nobody"}, time.Minute))
@@ -241,7 +241,7 @@ func TestAWSProfileOrRoleFromAPropertiesFileIsUsed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			mechanism, err := Login(*file.Config.SASL, time.Minute)
+			mechanism, err := NewMechanism(*file.Config.SASL, time.Minute)
 			var got string
 			for i := 0; i < 2 && err == nil; i++ {
 				got, err = signer(t.Context(), mechanism)

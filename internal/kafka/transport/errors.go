@@ -22,15 +22,15 @@ var (
 	ErrForeignAddress = errors.New("not an address of this cluster")
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = errors.New("kafka is unreachable")
-	// ErrNotAnswered means that Kafka's response is unusable: either it lacks some of the requested data, or Sluice has
+	// ErrUnusableResponse means that Kafka's response is unusable: either it lacks some of the requested data, or Sluice has
 	// discarded it as implausibly large. Callers must treat the requested data as unknown.
-	ErrNotAnswered = errors.New("kafka's answer is incomplete")
+	ErrUnusableResponse = errors.New("kafka's answer is incomplete")
 	// ErrClosed means that the client was closed.
 	ErrClosed = errors.New("the kafka client is closed")
 )
 
-// NotConnected reports whether err means that no connection could be made: ErrUnreachable, ErrAuthentication or ErrTLS.
-func NotConnected(err error) bool {
+// IsConnectionFailure reports whether err means that no connection could be made: ErrUnreachable, ErrAuthentication or ErrTLS.
+func IsConnectionFailure(err error) bool {
 	return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrTLS)
 }
 

@@ -25,9 +25,9 @@ type Mechanism interface {
 	Refused()
 }
 
-// Login returns the SASL mechanism for the given settings. It does not connect or authenticate yet. The timeout bounds each
+// NewMechanism returns the SASL mechanism for the given settings. It does not connect or authenticate yet. The timeout bounds each
 // request for a token or for AWS credentials.
-func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
+func NewMechanism(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	switch s.Mechanism {
 	case security.MechanismOAuthBearer:
 		if s.OAuth == nil {
@@ -87,7 +87,7 @@ func (l errorWrappingMechanism) Authenticate(ctx context.Context, host string) (
 
 // classifyError wraps err in ErrAuthentication, unless err already wraps ErrClosed or one of the connection errors.
 func (l errorWrappingMechanism) classifyError(err error) error {
-	if NotConnected(err) || errors.Is(err, ErrClosed) {
+	if IsConnectionFailure(err) || errors.Is(err, ErrClosed) {
 		return err
 	}
 	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.description, err)

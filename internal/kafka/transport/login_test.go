@@ -31,7 +31,7 @@ func TestAWSKeysComeFromTheSettingsOrTheEnvironment(t *testing.T) {
 				t.Setenv(name, test.environment[name])
 			}
 			test.given.Mechanism = security.MechanismAWSMSKIAM
-			mechanism, err := Login(test.given, time.Second)
+			mechanism, err := NewMechanism(test.given, time.Second)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -62,7 +62,7 @@ func TestAWSKeysComeFromTheSettingsOrTheEnvironment(t *testing.T) {
 func TestMSKAuthenticationFailsIfTheBrokerHostNameHasNoAWSRegion(t *testing.T) {
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
-	mechanism, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM, Username: "KEY", Password: "tell-nobody"}, time.Second)
+	mechanism, err := NewMechanism(security.SASL{Mechanism: security.MechanismAWSMSKIAM, Username: "KEY", Password: "tell-nobody"}, time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}

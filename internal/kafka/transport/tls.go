@@ -86,7 +86,7 @@ func (p *parsedTLS) setClientCertificates(keys []security.ClientKey) error {
 		return pairs[max(acceptedIndex, 0)], nil
 	}
 	p.clientCertificateHint = fmt.Sprintf("this client has a certificate for %s; check that the broker trusts its CA",
-		strings.Join(names[:min(len(names), words.Few)], ", and one for "))
+		strings.Join(names[:min(len(names), words.DefaultListLimit)], ", and one for "))
 	return nil
 }
 

@@ -191,7 +191,7 @@ func TestTokenEndpointErrorsAreClassifiedAndExplained(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tokens, _ := endpointFor(t, test.handle)
 			_, err := tokens.fetchToken(t.Context())
-			if err == nil || !errors.Is(err, test.want) || !NotConnected(err) {
+			if err == nil || !errors.Is(err, test.want) || !IsConnectionFailure(err) {
 				t.Fatalf("got %v, want %v", err, test.want)
 			}
 			for _, part := range append(test.says, "/token", `"client"`) {

@@ -51,7 +51,7 @@ func (c *certificateCache) currentTLSSettings(ctx context.Context) (*security.TL
 		return nil, fmt.Errorf("the operator's certificate in Secret %s/%s: %w; %s", c.kafka.Namespace,
 			brokerpod.OperatorCertificate(c.kafka.Name), err, explainHowToFixSecretError(err))
 	}
-	clusterCAs := pemBundle{certificates: []byte(caConfigMap.Data[brokerconfig.FileClusterCA])}
+	clusterCAs := pemBundle{certificates: []byte(caConfigMap.Data[brokerconfig.ClusterCAFile])}
 	if err := c.clusterCAs.updateIfValid(clusterCAs, configMapErr, latestCAExpiry, c.now()); err != nil {
 		return nil, fmt.Errorf("the CAs of the cluster in ConfigMap %s/%s: %w; Sluice writes them again when it reconciles the Kafka",
 			c.kafka.Namespace, brokerpod.TrustConfigMapName(c.kafka.Name), err)
@@ -122,7 +122,7 @@ func clientCertExpiry(b pemBundle) (time.Time, error) {
 func latestCAExpiry(b pemBundle) (last time.Time, err error) {
 	cas, err := security.Certificates(b.certificates)
 	if err != nil {
-		return last, fmt.Errorf("the key %s %w", brokerconfig.FileClusterCA, err)
+		return last, fmt.Errorf("the key %s %w", brokerconfig.ClusterCAFile, err)
 	}
 	for _, ca := range cas {
 		if ca.NotAfter.After(last) {

@@ -55,7 +55,7 @@ func (c testCluster) secret() *corev1.Secret {
 func (c testCluster) trust() *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: brokerpod.TrustConfigMapName(c.name)},
-		Data:       map[string]string{brokerconfig.FileClusterCA: string(c.ca.CA())},
+		Data:       map[string]string{brokerconfig.ClusterCAFile: string(c.ca.CA())},
 	}
 }
 
@@ -77,8 +77,8 @@ func TestLastValidCertificatesAreUsedUntilTheyExpire(t *testing.T) {
 			s.Data[corev1.TLSCertKey] = append(s.Data[corev1.TLSCertKey], large...)
 		}, []string{"too large"}},
 		"no Secret":    {func(s *corev1.Secret, _ *corev1.ConfigMap) { s.Name = "another" }, []string{"Secret ns/k-cluster-operator-tls", "not found"}},
-		"an empty CA":  {func(_ *corev1.Secret, c *corev1.ConfigMap) { c.Data[brokerconfig.FileClusterCA] = "\n" }, []string{"ConfigMap ns/k-kafka-tls", "the key cluster-ca.crt has no certificate"}},
-		"a huge CA":    {func(_ *corev1.Secret, c *corev1.ConfigMap) { c.Data[brokerconfig.FileClusterCA] += large }, []string{"ConfigMap ns/k-kafka-tls", "too large"}},
+		"an empty CA":  {func(_ *corev1.Secret, c *corev1.ConfigMap) { c.Data[brokerconfig.ClusterCAFile] = "\n" }, []string{"ConfigMap ns/k-kafka-tls", "the key cluster-ca.crt has no certificate"}},
+		"a huge CA":    {func(_ *corev1.Secret, c *corev1.ConfigMap) { c.Data[brokerconfig.ClusterCAFile] += large }, []string{"ConfigMap ns/k-kafka-tls", "too large"}},
 		"no ConfigMap": {func(_ *corev1.Secret, c *corev1.ConfigMap) { c.Name = "another" }, []string{"ConfigMap ns/k-kafka-tls", "not found"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -147,12 +147,12 @@ func TestCertificatesAreParsedAgainOnlyIfTheyChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	second := read()
-	trust.Data[brokerconfig.FileClusterCA] += string(newTestCluster(t, "new").ca.CA())
+	trust.Data[brokerconfig.ClusterCAFile] += string(newTestCluster(t, "new").ca.CA())
 	if err := h.apiReader.(client.Client).Update(t.Context(), trust); err != nil {
 		t.Fatal(err)
 	}
 	third := read()
-	if second == first || third == second || string(third.CA) != trust.Data[brokerconfig.FileClusterCA] || string(third.Certificate) != string(secret.Data[corev1.TLSCertKey]) {
+	if second == first || third == second || string(third.CA) != trust.Data[brokerconfig.ClusterCAFile] || string(third.Certificate) != string(secret.Data[corev1.TLSCertKey]) {
 		t.Error("old certificates are used")
 	}
 }

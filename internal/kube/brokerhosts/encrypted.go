@@ -21,16 +21,16 @@ import (
 // unchanged.
 //
 // A cluster migrates from plaintext to TLS in stages, with a rolling restart for each stage. The values of
-// brokerconfig.Encryption are these stages, in order. In the middle, at the stage TemporaryUsed, the nodes connect to each
+// brokerconfig.EncryptionStage are these stages, in order. In the middle, at the stage ConnectsToTemporaryPorts, the nodes connect to each
 // other on temporary TLS ports. The result depends on the node's stage:
-//   - Before TemporaryUsed: the usual port without TLS. The operator needs no certificate, because ACLs are not enforced yet.
-//   - At TemporaryUsed: the temporary port with TLS.
-//   - After TemporaryUsed: the usual port with TLS.
+//   - Before ConnectsToTemporaryPorts: the usual port without TLS. The operator needs no certificate, because ACLs are not enforced yet.
+//   - At ConnectsToTemporaryPorts: the temporary port with TLS.
+//   - After ConnectsToTemporaryPorts: the usual port with TLS.
 //
 // A broker's metadata lists only the brokers that also have the listener on which the request arrived (KRaftMetadataCache in
 // Kafka). During a rolling restart, the other brokers may be one stage behind or ahead. So the operator may use a temporary
-// port only if it is open in both neighboring stages too. That is true only at TemporaryUsed.
-func portForMigrationStage(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
+// port only if it is open in both neighboring stages too. That is true only at ConnectsToTemporaryPorts.
+func portForMigrationStage(port string, stage brokerconfig.EncryptionStage) (actual string, encrypted bool) {
 	for usual, temporary := range map[int]int{
 		brokerconfig.ControlPlanePort: brokerconfig.TemporaryControlPlanePort,
 		brokerconfig.ReplicationPort:  brokerconfig.TemporaryReplicationPort,
@@ -38,10 +38,10 @@ func portForMigrationStage(port string, stage brokerconfig.Encryption) (actual s
 		switch {
 		case port != strconv.Itoa(usual) && port != strconv.Itoa(temporary):
 			continue
-		case stage == brokerconfig.TemporaryUsed:
+		case stage == brokerconfig.ConnectsToTemporaryPorts:
 			return strconv.Itoa(temporary), true
 		default:
-			return strconv.Itoa(usual), stage > brokerconfig.TemporaryUsed
+			return strconv.Itoa(usual), stage > brokerconfig.ConnectsToTemporaryPorts
 		}
 	}
 	return port, false
@@ -62,7 +62,7 @@ func Encrypted(ctx context.Context, apiReader client.Reader, kafka types.Namespa
 		return false, fmt.Errorf("%w: the Kafka %s has no brokers", ErrNoPod, kafka)
 	}
 	return !slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool {
-		return brokerconfig.EncryptionOf(&p) < brokerconfig.TemporaryUsed
+		return brokerconfig.EncryptionOf(&p) < brokerconfig.ConnectsToTemporaryPorts
 	}), nil
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
-func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
+func stage(e brokerconfig.EncryptionStage) func(*corev1.Pod) {
 	return func(p *corev1.Pod) {
 		p.Spec.Containers = []corev1.Container{{Env: []corev1.EnvVar{{Name: brokerconfig.EnvEncryption, Value: e.String()}}}}
 	}
@@ -25,8 +25,8 @@ func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
 func TestLookupReturnsThePortThatABrokerListensOnDuringMigrationToTLS(t *testing.T) {
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
-		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryOpened)),
-		aPod("k-brokers-2", "10.0.0.12", stage(brokerconfig.TemporaryUsed)), aPod("k-brokers-3", "10.0.0.13", stage(brokerconfig.PortsEncrypted)),
+		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryPortsOpen)),
+		aPod("k-brokers-2", "10.0.0.12", stage(brokerconfig.ConnectsToTemporaryPorts)), aPod("k-brokers-3", "10.0.0.13", stage(brokerconfig.UsualPortsEncrypted)),
 		aPod("k-brokers-4", "10.0.0.14", stage(brokerconfig.Encrypted)),
 	)...)
 	for _, test := range []struct {
@@ -54,11 +54,11 @@ func TestLookupReturnsThePortThatABrokerListensOnDuringMigrationToTLS(t *testing
 
 // A broker reports only brokers that have the listener through which it was asked.
 func TestOperatorUsesAListenerThatAllNodesHaveDuringTheMigrationToTLS(t *testing.T) {
-	options := func(e brokerconfig.Encryption) map[string]string {
+	options := func(e brokerconfig.EncryptionStage) map[string]string {
 		return brokerconfig.Render(brokerconfig.Input{
 			Kafka: &apiv1.Kafka{}, Pool: &apiv1.KafkaNodePool{Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{}}},
 			Node: nodepool.Node{Broker: true, Controller: true}, Version: "4.3.1", Encryption: e,
-		}).Options
+		}).Configs
 	}
 	for e := brokerconfig.Plain; e <= brokerconfig.Encrypted; e++ {
 		for _, of := range []int{brokerconfig.ControlPlanePort, brokerconfig.ReplicationPort} {
@@ -69,7 +69,7 @@ func TestOperatorUsesAListenerThatAllNodesHaveDuringTheMigrationToTLS(t *testing
 			if name == "" || !strings.Contains(options(e)["listener.security.protocol.map"], name+":"+protocol) {
 				t.Errorf("%s: the listener %q at port %s is not %s", e, name, port, protocol)
 			}
-			for _, neighbour := range []brokerconfig.Encryption{max(e-1, brokerconfig.Plain), min(e+1, brokerconfig.Encrypted)} {
+			for _, neighbour := range []brokerconfig.EncryptionStage{max(e-1, brokerconfig.Plain), min(e+1, brokerconfig.Encrypted)} {
 				if brokerconfig.ListenerNames(options(neighbour)["listeners"])[number] != name {
 					t.Errorf("a broker in the stage %s does not report those in the stage %s", e, neighbour)
 				}
@@ -91,7 +91,7 @@ func TestOperatorNeverUsesPlaintextOnceABrokerPodHasTLSEnabled(t *testing.T) {
 		t.Fatalf("a plain node: %v, %v", found.TLS, err)
 	}
 	live := h.apiReader.(client.Client)
-	stage(brokerconfig.PortsEncrypted)(plain)
+	stage(brokerconfig.UsualPortsEncrypted)(plain)
 	if err := live.Update(t.Context(), plain); err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +118,10 @@ func TestClusterCountsAsEncryptedOnlyWhenAllBrokersUseTLS(t *testing.T) {
 	}{
 		"no brokers":            {pods: []client.Object{aPod("k-controllers-0", "10.0.0.10", controller)}, err: ErrNoPod},
 		"plain brokers":         {pods: []client.Object{aPod("k-brokers-0", "10.0.0.10")}},
-		"a plain one among two": {pods: []client.Object{aPod("k-brokers-0", "", stage(brokerconfig.TemporaryUsed)), aPod("k-brokers-1", "", stage(brokerconfig.TemporaryOpened))}},
+		"a plain one among two": {pods: []client.Object{aPod("k-brokers-0", "", stage(brokerconfig.ConnectsToTemporaryPorts)), aPod("k-brokers-1", "", stage(brokerconfig.TemporaryPortsOpen))}},
 		"encrypted brokers": {
 			pods: []client.Object{
-				aPod("k-brokers-0", "", stage(brokerconfig.TemporaryUsed)), aPod("k-brokers-1", "", stage(brokerconfig.PortsEncrypted)),
+				aPod("k-brokers-0", "", stage(brokerconfig.ConnectsToTemporaryPorts)), aPod("k-brokers-1", "", stage(brokerconfig.UsualPortsEncrypted)),
 				aPod("k-controllers-2", "10.0.0.10", controller), aPod("other-0", "10.0.0.10", label(apiv1.LabelCluster, "other")),
 			},
 			want: true,

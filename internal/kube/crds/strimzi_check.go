@@ -55,7 +55,7 @@ func (c *StrimziCheck) Start(ctx context.Context) error {
 
 func (c *StrimziCheck) check(ctx context.Context) error {
 	// Strimzi counts as installed if the API server serves StrimziPodSets.
-	if installed, err := podsets.Served(c.Mapper); err != nil || !installed {
+	if installed, err := podsets.IsCRDInstalled(c.Mapper); err != nil || !installed {
 		return err
 	}
 	document, err := served.Read(ctx, c.Documents, c.lastDocumentURL)

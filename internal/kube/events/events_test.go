@@ -98,9 +98,9 @@ func TestEventForAnOngoingProblemIsRepeatedOnlyAfterTheProblemChangesOrEnds(t *t
 			t.Errorf("step %d, %+v: got %t", i, step, got)
 		}
 	}
-	once.EndFunc(func(subject string) bool { return subject == "a" })
-	if once.Lasts("a") || !once.Lasts("b") {
-		t.Errorf("after the end of a: a lasts %t, b lasts %t", once.Lasts("a"), once.Lasts("b"))
+	once.ForgetFunc(func(subject string) bool { return subject == "a" })
+	if once.IsOngoing("a") || !once.IsOngoing("b") {
+		t.Errorf("after the end of a: a lasts %t, b lasts %t", once.IsOngoing("a"), once.IsOngoing("b"))
 	}
 }
 

@@ -30,18 +30,18 @@ func (o *Once[K]) IsNew(subject K, state string) bool {
 	return state != before
 }
 
-// Lasts reports whether a subject has an ongoing state: a state that was passed to IsNew and has not ended since.
-func (o *Once[K]) Lasts(subject K) bool {
+// IsOngoing reports whether a subject has an ongoing state: a state that was passed to IsNew and has not ended since.
+func (o *Once[K]) IsOngoing(subject K) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.states[subject] != ""
 }
 
-// End clears the state of a subject, so that the state is reported again if it recurs.
-func (o *Once[K]) End(subject K) { o.IsNew(subject, "") }
+// Forget clears the state of a subject, so that the state is reported again if it recurs.
+func (o *Once[K]) Forget(subject K) { o.IsNew(subject, "") }
 
-// EndFunc ends the states of all subjects for which ended returns true.
-func (o *Once[K]) EndFunc(ended func(subject K) bool) {
+// ForgetFunc ends the states of all subjects for which ended returns true.
+func (o *Once[K]) ForgetFunc(ended func(subject K) bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	maps.DeleteFunc(o.states, func(subject K, _ string) bool { return ended(subject) })

@@ -23,7 +23,7 @@ func TestPodStrippedForTheCacheKeepsOnlyItsIdentityAndClusterLabel(t *testing.T)
 	pod := &corev1.Pod{ObjectMeta: *identity.DeepCopy(), Spec: corev1.PodSpec{Volumes: []corev1.Volume{{Name: "v"}}}}
 	pod.Labels["other"], pod.Annotations, pod.Finalizers = "label", map[string]string{"a": "b"}, []string{"f"}
 	pod.OwnerReferences, pod.ManagedFields = []metav1.OwnerReference{{Name: "o"}}, []metav1.ManagedFieldsEntry{{Manager: "m"}}
-	got, err := Stub(pod)
+	got, err := StripContents(pod)
 	if diff := cmp.Diff(&corev1.Pod{ObjectMeta: identity}, got); diff != "" || err != nil {
 		t.Errorf("error %v, -want +got:\n%s", err, diff)
 	}

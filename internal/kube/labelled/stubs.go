@@ -22,9 +22,9 @@ import (
 // ConfigMap in which the operator publishes the observed state of a Kafka cluster.
 var stubLabels = []string{apiv1.LabelCluster, apiv1.LabelManagedBy, apiv1.LabelComponentType, apiv1.LabelFacts}
 
-// Stub is an informer transform. It keeps only an object's name, namespace, UID and resource version, and the labels by which
+// StripContents is an informer transform. It keeps only an object's name, namespace, UID and resource version, and the labels by which
 // Sluice selects objects.
-func Stub(in any) (any, error) {
+func StripContents(in any) (any, error) {
 	if o, ok := in.(client.Object); ok {
 		return stubOf(o), nil
 	}

@@ -15,8 +15,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Strimzi is the value of the label app.kubernetes.io/managed-by on the objects that Strimzi's cluster operator writes.
-const Strimzi = "strimzi-cluster-operator"
+// ManagedByStrimzi is the value of the label app.kubernetes.io/managed-by on the objects that ManagedByStrimzi's cluster operator writes.
+const ManagedByStrimzi = "strimzi-cluster-operator"
 
 // Pods has the sorted names of the pods that Strimzi or Sluice created for a Kafka, including terminating pods.
 type Pods struct {
@@ -47,12 +47,12 @@ func PodsOf(ctx context.Context, apiReader client.Reader, kafka types.Namespaced
 	return pods, nil
 }
 
-// HadPods reports whether Strimzi was in control of a Kafka's pods at its last reconciliation, which shows as a status.pods
+// StrimziControlledPods reports whether Strimzi was in control of a Kafka's pods at its last reconciliation, which shows as a status.pods
 // above zero in any of the Kafka's StrimziPodSets.
 //
 // Strimzi sets that count after it has created or recognized all pods of the set. If Sluice created one of the pods,
 // Strimzi's reconciliation fails and reports zero pods (reconcile in Strimzi's StrimziPodSetController).
-func HadPods(ctx context.Context, mapper meta.RESTMapper, apiReader client.Reader, kafka types.NamespacedName) (bool, error) {
+func StrimziControlledPods(ctx context.Context, mapper meta.RESTMapper, apiReader client.Reader, kafka types.NamespacedName) (bool, error) {
 	sets := &unstructured.UnstructuredList{}
 	if err := listPodSets(ctx, mapper, apiReader, kafka, sets); err != nil {
 		return false, err

@@ -18,9 +18,9 @@ import (
 
 var podSetKind = schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet}
 
-// Served reports whether the API server serves the kind StrimziPodSet. If so, Strimzi is installed, and may run any Kafka.
-func Served(mapper meta.RESTMapper) (bool, error) {
-	return served.Serves(mapper, podSetKind)
+// IsCRDInstalled reports whether the API server serves the kind StrimziPodSet. If so, Strimzi is installed, and may run any Kafka.
+func IsCRDInstalled(mapper meta.RESTMapper) (bool, error) {
+	return served.IsKindInstalled(mapper, podSetKind)
 }
 
 // Of returns the sorted names of a Kafka's StrimziPodSets, or nil if that kind is not served. apiReader should read from the

@@ -49,8 +49,8 @@ func Find(mapper meta.RESTMapper, group string, kinds ...string) error {
 // CertManager is a kind that the API server serves if cert-manager is installed.
 var CertManager = schema.GroupKind{Group: "cert-manager.io", Kind: "Certificate"}
 
-// Serves reports whether the API server serves a kind. It returns an error if the lookup itself fails.
-func Serves(mapper meta.RESTMapper, kind schema.GroupKind) (bool, error) {
+// IsKindInstalled reports whether the API server serves a kind. It returns an error if the lookup itself fails.
+func IsKindInstalled(mapper meta.RESTMapper, kind schema.GroupKind) (bool, error) {
 	_, err := mapper.RESTMapping(kind)
 	if meta.IsNoMatchError(err) {
 		return false, nil

@@ -23,7 +23,7 @@ func (s *strimziEnv) readSASL(protocol string) {
 	)
 	s.handledVariables[varSASLCustom] = true
 	mechanism, username, password := s.value(varMechanism), s.secretValue(varUsername), s.secretValue(varPassword)
-	usesSASL := protocol == security.ProtocolSASLPlain || protocol == security.ProtocolSASLTLS
+	usesSASL := protocol == security.ProtocolSASLPlaintext || protocol == security.ProtocolSASLTLS
 	if !s.isTrue(varSASL) {
 		if usesSASL {
 			s.reportInvalid(varProtocol,
@@ -33,7 +33,7 @@ func (s *strimziEnv) readSASL(protocol string) {
 	}
 	if !usesSASL {
 		s.addNote(varSASL, fmt.Sprintf("the protocol %s does not use SASL, so the SASL settings are ignored, as in Strimzi: set %s=%s, or %s with TLS",
-			protocol, varProtocol, security.ProtocolSASLPlain, security.ProtocolSASLTLS))
+			protocol, varProtocol, security.ProtocolSASLPlaintext, security.ProtocolSASLTLS))
 	}
 	data := Settings{}
 	if strings.TrimSpace(s.env[varSASLCustom]) != "" {

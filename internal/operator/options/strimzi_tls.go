@@ -77,19 +77,19 @@ func (s *strimziEnv) readProtocol() string {
 		if tlsEnabled || s.tlsAndSASL.TrustSecret.Name != "" || s.tlsAndSASL.KeySecret.Name != "" {
 			return security.ProtocolTLS
 		}
-		return security.ProtocolPlain
+		return security.ProtocolPlaintext
 	case security.ProtocolTLS, security.ProtocolSASLTLS:
 		return p
-	case security.ProtocolPlain, security.ProtocolSASLPlain:
+	case security.ProtocolPlaintext, security.ProtocolSASLPlaintext:
 		if tlsEnabled {
 			s.reportInvalid(varProtocol, fmt.Sprintf("is not encrypted, but %s=true: set %s or %s, or %s=false", varTLS,
 				security.ProtocolTLS, security.ProtocolSASLTLS, varTLS))
 		}
 		return p
 	default:
-		s.reportInvalid(varProtocol, fmt.Sprintf("must be %s, %s, %s or %s", security.ProtocolPlain, security.ProtocolTLS,
-			security.ProtocolSASLPlain, security.ProtocolSASLTLS))
-		return security.ProtocolPlain
+		s.reportInvalid(varProtocol, fmt.Sprintf("must be %s, %s, %s or %s", security.ProtocolPlaintext, security.ProtocolTLS,
+			security.ProtocolSASLPlaintext, security.ProtocolSASLTLS))
+		return security.ProtocolPlaintext
 	}
 }
 

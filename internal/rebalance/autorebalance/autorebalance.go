@@ -18,16 +18,16 @@ import (
 // Kafka.
 func Decide(in Input) Decision {
 	d := &decider{
-		in: in, Decision: Decision{Memory: in.Memory},
+		in: in, Decision: Decision{Memory: in.RetryState},
 		statusState: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in),
 	}
-	d.nextStep, d.Memory.waitStartTimes = d.scaling.Next(in.Observed, in.Memory.waitStartTimes)
+	d.nextStep, d.Memory.waitStartTimes = d.scaling.Next(in.Observed, in.RetryState.waitStartTimes)
 	removeRebalance := d.rebalanceFor(apiv1.ModeRemoveBrokers)
 	addRebalance := d.rebalanceFor(apiv1.ModeAddBrokers)
 	imbalanceRebalance := d.rebalanceFor(apiv1.ModeImbalance)
 	switch {
 	case !in.ScaleDown.Observed: // do nothing while the partitions cannot be read from Kafka
-	case in.NoRebalancer:
+	case in.NoRebalanceReconciler:
 		d.handleMissingReconciler(removeRebalance, addRebalance, imbalanceRebalance)
 	default:
 		d.continueOrStart(removeRebalance, addRebalance, imbalanceRebalance)
@@ -85,7 +85,7 @@ func (d *decider) startNext() {
 		if d.isBalanceCheckDue() && d.isDiskUsageUneven() {
 			d.balanceInMaintenanceWindow()
 		}
-	case d.nextStep.Waits != "":
+	case d.nextStep.WaitReason != "":
 		d.reportWait()
 	case d.checkBackoffOver():
 		d.createRebalance(d.nextStep.Operation)
@@ -99,16 +99,16 @@ type Input struct {
 	Rebalances []*apiv1.KafkaRebalance
 	// ScaleDown is the decision about the brokers that are being removed.
 	ScaleDown scaledown.Decision
-	// Staying are the brokers that are not being removed. Gained are the staying brokers that were just added.
-	Staying, Gained []int32
-	// Blocked are new brokers whose pods are not created until a user fixes a problem.
-	Blocked []int32
+	// Staying are the brokers that are not being removed. JustAdded are the staying brokers that were just added.
+	Staying, JustAdded []int32
+	// UnableToStart are new brokers whose pods are not created until a user fixes a problem.
+	UnableToStart []int32
 	// Observed is the state of Kafka on which ScaleDown is based.
 	Observed observed.Cluster
-	// NoRebalancer reports that the operator runs without the Kubernetes controller that executes KafkaRebalances.
-	NoRebalancer bool
-	// Memory comes from the previous decision. It is the zero value after the operator starts.
-	Memory Attempts
+	// NoRebalanceReconciler reports that the operator runs without the Kubernetes controller that executes KafkaRebalances.
+	NoRebalanceReconciler bool
+	// RetryState comes from the previous decision. It is the zero value after the operator starts.
+	RetryState Attempts
 }
 
 // Decision is the result of Decide: the change to make to a KafkaRebalance, and what to report on the Kafka.
@@ -124,7 +124,7 @@ type Decision struct {
 	Warning Warning
 	// RemovalWaits says why brokers must not be removed yet although they are empty.
 	RemovalWaits string
-	// Memory must be passed to the next call of Decide as Input.Memory.
+	// Memory must be passed to the next call of Decide as Input.PreviousEvidence.
 	Memory Attempts
 	// RequeueAfter is when to decide again, or zero if this decision waits for nothing.
 	RequeueAfter time.Duration
@@ -135,11 +135,11 @@ type Warning struct{ Reason, Message string }
 
 // Reasons of warnings.
 const (
-	ReasonStopped         = "RebalanceStopped"
-	ReasonFailed          = "RebalanceFailed"
-	ReasonTemplateMissing = "RebalanceTemplateMissing"
-	ReasonNobodyMoves     = "NobodyMovesReplicas"
-	ReasonAwaitsBrokers   = "RebalanceAwaitsBrokers"
+	ReasonStopped                     = "RebalanceStopped"
+	ReasonFailed                      = "RebalanceFailed"
+	ReasonTemplateMissing             = "RebalanceTemplateMissing"
+	ReasonRebalanceControllerDisabled = "NobodyMovesReplicas"
+	ReasonAwaitsBrokers               = "RebalanceAwaitsBrokers"
 )
 
 // Verb says what an Action does to a KafkaRebalance.
@@ -188,7 +188,7 @@ type Attempts struct {
 	// attemptStartedAt is when a KafkaRebalance was last created or refreshed. A failure resets it to zero.
 	attemptStartedAt time.Time
 	// waitStartTimes is the state that Scaling.Next keeps between calls.
-	waitStartTimes Waiting
+	waitStartTimes WaitStartTimes
 	// removalDelayedSince is when the removal of brokers began to wait for a rebalance to stop.
 	removalDelayedSince time.Time
 }

@@ -190,7 +190,7 @@ func TestFailedRebalanceIsRetriedWithExponentialBackoff(t *testing.T) {
 	at, memory := start, autorebalance.Attempts{}
 	look := func(changes ...change) autorebalance.Decision {
 		in := input(changes...)
-		in.Observed.At, in.Memory = at, memory
+		in.Observed.At, in.RetryState = at, memory
 		d := autorebalance.Decide(in)
 		memory = d.Memory
 		return d
@@ -222,7 +222,7 @@ func TestFinishedRebalanceIsPlannedAgainIfALeavingBrokerStillHasReplicas(t *test
 	if d.Action.Verb != "" || d.RequeueAfter != 5*time.Second || d.Warning.Reason != "" {
 		t.Errorf("at once: %s, looks again after %v", summary(d), d.RequeueAfter)
 	}
-	in.Memory, in.Observed.At = d.Memory, start.Add(5*time.Second)
+	in.RetryState, in.Observed.At = d.Memory, start.Add(5*time.Second)
 	if got := summary(autorebalance.Decide(in)); got != "refresh remove-brokers[3 4]; RebalanceOnScaleDown; remove-brokers[3 4]" {
 		t.Error(got)
 	}
@@ -236,7 +236,7 @@ func TestNewBrokerThatNeverStartsDelaysTheAddBrokersRebalanceOnlyUntilATimeout(t
 	if d.RequeueAfter != 5*time.Second {
 		t.Errorf("looks again after %s: Kafka sends no event when a broker has started", d.RequeueAfter)
 	}
-	in.Memory, in.Observed.At = d.Memory, start.Add(15*time.Minute)
+	in.RetryState, in.Observed.At = d.Memory, start.Add(15*time.Minute)
 	if got := summary(autorebalance.Decide(in)); got != "create add-brokers[3]; RebalanceOnScaleUp; add-brokers[3 4]" {
 		t.Error(got)
 	}
@@ -265,7 +265,7 @@ func TestBrokerRemovalWaitsBrieflyForAConflictingRebalance(t *testing.T) {
 			if (d.RemovalWaits != "") != tc.waits {
 				t.Errorf("waits for %q", d.RemovalWaits)
 			}
-			in.Memory, in.Observed.At = d.Memory, start.Add(2*time.Minute)
+			in.RetryState, in.Observed.At = d.Memory, start.Add(2*time.Minute)
 			if d := autorebalance.Decide(in); d.RemovalWaits != "" {
 				t.Errorf("after two minutes still: %s", d.RemovalWaits)
 			}
@@ -322,7 +322,7 @@ func TestScalingDoesNotWaitForeverWithoutARebalanceController(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			in := input(tc.in...)
-			in.NoRebalancer = true
+			in.NoRebalanceReconciler = true
 			d := autorebalance.Decide(in)
 			if got := summary(d); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)

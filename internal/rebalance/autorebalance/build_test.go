@@ -68,7 +68,7 @@ func leaving(ids ...int32) change {
 	}
 }
 
-func gained(ids ...int32) change { return func(in *autorebalance.Input) { in.Gained = ids } }
+func gained(ids ...int32) change { return func(in *autorebalance.Input) { in.JustAdded = ids } }
 
 func queued(ids ...int64) change {
 	return func(in *autorebalance.Input) {

@@ -48,7 +48,7 @@ func (d *decider) setCreateOrRefreshAction(action Verb, r *apiv1.KafkaRebalance,
 	r.Spec.Brokers = toInt64s(op.Brokers)
 	if op.Mode == apiv1.ModeRemoveBrokers {
 		// Record the brokers that may receive replicas. If another broker becomes available, the removal is planned again.
-		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.Among)
+		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.EligibleBrokers)
 	}
 	d.Action = Action{Verb: action, Rebalance: r, Event: Started,
 		Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, whatHappened, modeVerb(op.Mode), describeBrokers(op.Brokers))}
@@ -207,8 +207,8 @@ const (
 	failureWarningPeriod = 2 * time.Minute
 )
 
-// Pause returns the backoff after the given number of consecutive failures: 5s, 10s, 20s and so on, up to maxBackoff.
-func Pause(failures int) time.Duration {
+// Backoff returns the backoff after the given number of consecutive failures: 5s, 10s, 20s and so on, up to maxBackoff.
+func Backoff(failures int) time.Duration {
 	return min(initialBackoff<<min(max(failures-1, 0), 10), maxBackoff)
 }
 
@@ -268,7 +268,7 @@ func (d *decider) recordFailure(message string) {
 	attempts.failures++
 	attempts.failedOperation = d.nextStep.Operation
 	attempts.failureMessage = message
-	attempts.backoffEndsAt = d.in.Observed.At.Add(Pause(attempts.failures))
+	attempts.backoffEndsAt = d.in.Observed.At.Add(Backoff(attempts.failures))
 	attempts.attemptStartedAt = time.Time{}
 }
 

@@ -81,7 +81,7 @@ const newBrokerPollInterval = 5 * time.Second
 // canceled the scale-down. That broker is filled like a new broker.
 func scalingOf(in Input) Scaling {
 	// Scaling needs sorted lists, and the Union of a single list is a sorted copy.
-	s := Scaling{Staying: brokerids.Union(in.Staying), Blocked: brokerids.Union(in.Blocked), Drained: true}
+	s := Scaling{Staying: brokerids.Union(in.Staying), UnableToStart: brokerids.Union(in.UnableToStart), Drained: true}
 	status := in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
 		s.Leaving = in.ScaleDown.Cordon
@@ -94,9 +94,9 @@ func scalingOf(in Input) Scaling {
 	// The initial brokers of a new cluster need no filling. A cluster counts as new until status.kafkaVersion is set, which
 	// happens once all its nodes have run.
 	if in.Kafka.Status.KafkaVersion != "" {
-		brokersToFill = brokerids.Union(brokersToFill, in.Gained)
+		brokersToFill = brokerids.Union(brokersToFill, in.JustAdded)
 	}
-	s.Gained = brokerids.Both(brokersToFill, s.Staying)
+	s.AwaitingReplicas = brokerids.Intersection(brokersToFill, s.Staying)
 	return s
 }
 
@@ -105,12 +105,12 @@ func (d *decider) continueScaling(r *apiv1.KafkaRebalance, mode string) {
 	d.statusState = statusStateForMode(mode)
 	running := d.operationOf(r, mode)
 	// The running operation is outdated if the brokers have changed since it was planned.
-	runningIsOutdated := d.scaling.Outdates(running, d.nextStep)
+	runningIsOutdated := d.scaling.Invalidates(running, d.nextStep)
 	why := d.whyUnusable(r, mode)
 	switch {
 	case why != "":
 		d.deleteRebalance(r, Stopped, why)
-	case len(d.in.ScaleDown.Cordon)+len(brokerids.Both(running.Brokers, d.scaling.Staying)) == 0:
+	case len(d.in.ScaleDown.Cordon)+len(brokerids.Intersection(running.Brokers, d.scaling.Staying)) == 0:
 		d.deleteRebalance(r, "", "") // its brokers are gone
 	case runningIsOutdated && !d.hasBrokersLeft(mode):
 		d.deleteRebalance(r, Stopped, "it is not needed any more")
@@ -131,9 +131,9 @@ func (d *decider) continueScaling(r *apiv1.KafkaRebalance, mode string) {
 // put replicas on, comes from the annotation sluice.dev/planned-for-brokers. Without that annotation, Among is assumed to be
 // all staying brokers except the new ones.
 func (d *decider) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
-	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: brokerids.Without(d.scaling.Staying, d.scaling.Gained)}
+	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), EligibleBrokers: brokerids.Without(d.scaling.Staying, d.scaling.AwaitingReplicas)}
 	if text, found := r.Annotations[apiv1.AnnotationPlannedFor]; found {
-		op.Among = ParseIDs(text)
+		op.EligibleBrokers = ParseIDs(text)
 	}
 	return op
 }
@@ -141,7 +141,7 @@ func (d *decider) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
 // hasBrokersLeft reports whether any broker is left to empty or to fill.
 func (d *decider) hasBrokersLeft(mode string) bool {
 	if mode == apiv1.ModeAddBrokers {
-		return len(d.scaling.Gained) > 0
+		return len(d.scaling.AwaitingReplicas) > 0
 	}
 	return !d.scaling.Drained
 }
@@ -151,7 +151,7 @@ func (d *decider) hasBrokersLeft(mode string) bool {
 func (d *decider) handleReadyRebalance(r *apiv1.KafkaRebalance, running Operation) {
 	switch {
 	case running.Mode == apiv1.ModeAddBrokers:
-		d.scaling.Gained = brokerids.Without(d.scaling.Gained, running.Brokers)
+		d.scaling.AwaitingReplicas = brokerids.Without(d.scaling.AwaitingReplicas, running.Brokers)
 	case d.scaling.Drained:
 	case d.scheduleRetry(r):
 		d.refreshOrDelete(r)
@@ -167,23 +167,23 @@ func (d *decider) handleReadyRebalance(r *apiv1.KafkaRebalance, running Operatio
 // refreshOrDelete requests a new proposal for a KafkaRebalance, with the brokers that have to be emptied or filled next. It
 // deletes the KafkaRebalance instead if that operation cannot start yet or has another mode.
 func (d *decider) refreshOrDelete(r *apiv1.KafkaRebalance) {
-	if d.nextStep.Mode == r.Spec.Mode && d.nextStep.Waits == "" {
+	if d.nextStep.Mode == r.Spec.Mode && d.nextStep.WaitReason == "" {
 		d.refreshRebalance(r, d.nextStep.Operation)
 		return
 	}
-	d.deleteRebalance(r, Stopped, cmp.Or(d.nextStep.Waits, "it waits until "+describeBrokers(d.nextStep.Brokers)+" can be removed"))
+	d.deleteRebalance(r, Stopped, cmp.Or(d.nextStep.WaitReason, "it waits until "+describeBrokers(d.nextStep.Brokers)+" can be removed"))
 	d.reportWait()
 }
 
 // reportWait reports why the next operation cannot start yet: in the Rebalancing condition, or in a warning if a user has to
 // act. It does nothing if the operation can start.
 func (d *decider) reportWait() {
-	if d.nextStep.Waits == "" {
+	if d.nextStep.WaitReason == "" {
 		return
 	}
 	activity, reason := describeActivity(d.nextStep.Mode)
-	text := fmt.Sprintf("%s %s: %s", activity, describeBrokers(d.nextStep.Brokers), d.nextStep.Waits)
-	if d.nextStep.Overdue {
+	text := fmt.Sprintf("%s %s: %s", activity, describeBrokers(d.nextStep.Brokers), d.nextStep.WaitReason)
+	if d.nextStep.WaitIsOverdue {
 		d.Warning = Warning{ReasonAwaitsBrokers, text}
 		d.RequeueAfter = progressInterval
 		return
@@ -236,7 +236,7 @@ func (d *decider) idleSince() (lastChange time.Time) {
 // returns false if the disk usage of any other broker is unknown.
 func (d *decider) isDiskUsageUneven() bool {
 	var brokerCount, sum, sumOfSquares float64
-	cordonedByUser, _ := nodepool.ParseCordon(d.in.Kafka.Annotations[apiv1.AnnotationCordon])
+	cordonedByUser, _ := nodepool.ParseBrokerList(d.in.Kafka.Annotations[apiv1.AnnotationCordon])
 	for _, id := range d.in.Staying {
 		if cordoned, _ := d.in.Observed.Cordoned(id); cordoned || cordonedByUser.Contains(id) {
 			continue
@@ -333,7 +333,7 @@ func mayMoveReplicasTo(r *apiv1.KafkaRebalance, leaving []int32) bool {
 		// been made for an older spec.brokers.
 		return len(brokerids.Without(leaving, brokers)) > 0 || len(leaving) > 0 && hasUnprocessedChange(r)
 	case r.Spec.Mode == apiv1.ModeAddBrokers:
-		return len(brokerids.Both(brokers, leaving)) > 0
+		return len(brokerids.Intersection(brokers, leaving)) > 0
 	}
 	return len(leaving) > 0
 }
@@ -354,7 +354,7 @@ func (d *decider) handleMissingReconciler(rebalances ...*apiv1.KafkaRebalance) {
 	if len(brokers) == 0 {
 		return
 	}
-	d.Warning = Warning{ReasonNobodyMoves,
+	d.Warning = Warning{ReasonRebalanceControllerDisabled,
 		fmt.Sprintf("%s cannot be %s: Sluice runs without its \"rebalance\" controller, which moves replicas. "+
 			"Add it to the list \"controllers\" in the Helm chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
 			describeBrokers(brokers), modeVerbPastTense(mode), apiv1.AnnotationAutoRebalance,

@@ -33,16 +33,16 @@ const (
 // Scaling describes how the set of brokers is changing, whichever operator runs the cluster. All lists are sorted in
 // ascending order.
 type Scaling struct {
-	// Staying are the brokers that the cluster has after the scaling. Gained are the staying brokers that lack their share
+	// Staying are the brokers that the cluster has after the scaling. AwaitingReplicas are the staying brokers that lack their share
 	// of the replicas, because they are new or because their removal was canceled.
-	Staying, Gained []int32
-	// Unconfirmed are staying brokers whose node pool has changed since Strimzi last acted on it. Strimzi may still be about
+	Staying, AwaitingReplicas []int32
+	// InUnreconciledPools are staying brokers whose node pool has changed since Strimzi last acted on it. Strimzi may still be about
 	// to cordon or remove them.
-	Unconfirmed []int32
-	// Blocked are new brokers that do not start until a user acts. They are overdue at once.
-	Blocked []int32
-	// Unnamed reports that the node pools ask for more brokers, which have no node ID yet.
-	Unnamed bool
+	InUnreconciledPools []int32
+	// UnableToStart are new brokers that do not start until a user acts. They are overdue at once.
+	UnableToStart []int32
+	// AwaitsNodeIDs reports that the node pools ask for more brokers, which have no node ID yet.
+	AwaitsNodeIDs bool
 	// Leaving are the brokers that are being removed. Drained reports that none of them has a replica.
 	Leaving []int32
 	Drained bool
@@ -50,45 +50,47 @@ type Scaling struct {
 	Off []string
 }
 
-// Under returns the scaling as it applies under the auto-rebalance settings of a Kafka:
+// WithModesOf returns the scaling as it applies under the auto-rebalance settings of a Kafka:
 //   - If add-brokers is off, Gained is cleared. A broker that is added during that time is not filled later either.
 //   - If remove-brokers is off, the user has to empty the leaving brokers.
-func (s Scaling) Under(k *apiv1.Kafka) Scaling {
+func (s Scaling) WithModesOf(k *apiv1.Kafka) Scaling {
 	s.Off = slices.DeleteFunc([]string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers}, func(mode string) bool { return Enabled(k, mode) })
-	if s.IsOff(apiv1.ModeAddBrokers) {
-		s.Gained = nil
+	if s.IsModeOff(apiv1.ModeAddBrokers) {
+		s.AwaitingReplicas = nil
 	}
 	return s
 }
 
-// IsOff reports whether an auto-rebalance mode is disabled.
-func (s Scaling) IsOff(mode string) bool { return slices.Contains(s.Off, mode) }
+// IsModeOff reports whether an auto-rebalance mode is disabled.
+func (s Scaling) IsModeOff(mode string) bool { return slices.Contains(s.Off, mode) }
 
-// AwaitsUser reports that leaving brokers have replicas that only a user will move.
-func (s Scaling) AwaitsUser() bool {
-	return len(s.Leaving) > 0 && !s.Drained && s.IsOff(apiv1.ModeRemoveBrokers)
+// AwaitsManualDrain reports that leaving brokers have replicas that only a user will move.
+func (s Scaling) AwaitsManualDrain() bool {
+	return len(s.Leaving) > 0 && !s.Drained && s.IsModeOff(apiv1.ModeRemoveBrokers)
 }
 
-func (s Scaling) needsDrain() bool { return len(s.Leaving) > 0 && !s.Drained && !s.AwaitsUser() }
+func (s Scaling) needsDrain() bool { return len(s.Leaving) > 0 && !s.Drained && !s.AwaitsManualDrain() }
 
 // Done reports that Sluice has no broker to empty or to fill.
-func (s Scaling) Done() bool { return len(s.Gained) == 0 && !s.needsDrain() }
+func (s Scaling) Done() bool { return len(s.AwaitingReplicas) == 0 && !s.needsDrain() }
 
 // Settled reports that no broker is being added or removed, and that all brokers have their share of the replicas.
-func (s Scaling) Settled() bool { return len(s.Gained) == 0 && len(s.Leaving) == 0 && !s.Unnamed }
+func (s Scaling) Settled() bool {
+	return len(s.AwaitingReplicas) == 0 && len(s.Leaving) == 0 && !s.AwaitsNodeIDs
+}
 
 // Cancels reports whether the scaling contradicts a running operation: a broker that is being emptied is no longer
 // leaving, a broker that is being filled no longer needs replicas, or the mode is off.
 func (s Scaling) Cancels(running Operation) bool {
 	if running.Mode == apiv1.ModeRemoveBrokers {
-		return s.IsOff(running.Mode) || len(brokerids.Both(running.Brokers, s.Staying)) > 0
+		return s.IsModeOff(running.Mode) || len(brokerids.Intersection(running.Brokers, s.Staying)) > 0
 	}
-	return len(brokerids.Without(running.Brokers, s.Gained)) > 0
+	return len(brokerids.Without(running.Brokers, s.AwaitingReplicas)) > 0
 }
 
 // HasRemoved reports whether op is a remove-brokers operation whose brokers are all gone from the node pools.
 func (s Scaling) HasRemoved(op Operation) bool {
-	return op.Mode == apiv1.ModeRemoveBrokers && len(brokerids.Both(op.Brokers, brokerids.Union(s.Staying, s.Leaving))) == 0
+	return op.Mode == apiv1.ModeRemoveBrokers && len(brokerids.Intersection(op.Brokers, brokerids.Union(s.Staying, s.Leaving))) == 0
 }
 
 // Operation empties or fills brokers. The zero value means that there is no operation.
@@ -96,8 +98,8 @@ type Operation struct {
 	// Mode is remove-brokers or add-brokers.
 	Mode    string
 	Brokers []int32
-	// Among are the brokers that the plan may put replicas on: all staying brokers except new ones that are overdue.
-	Among []int32
+	// EligibleBrokers are the brokers that the plan may put replicas on: all staying brokers except new ones that are overdue.
+	EligibleBrokers []int32
 }
 
 // String describes the operation.
@@ -111,15 +113,15 @@ func (o Operation) String() string {
 // Step is the operation that a scaling needs next.
 type Step struct {
 	Operation
-	// Waits says why the operation cannot be planned yet. It is empty if the operation can be planned.
-	Waits string
-	// Overdue reports that waiting is unlikely to help, and somebody has to act.
-	Overdue bool
+	// WaitReason says why the operation cannot be planned yet. It is empty if the operation can be planned.
+	WaitReason string
+	// WaitIsOverdue reports that waiting is unlikely to help, and somebody has to act.
+	WaitIsOverdue bool
 }
 
-// Waiting records when each wait began, so that Next can time it out. The caller passes it from one call of Next to the
+// WaitStartTimes records when each wait began, so that Next can time it out. The caller passes it from one call of Next to the
 // following call. If it is lost, the timeouts start again.
-type Waiting struct {
+type WaitStartTimes struct {
 	// unreadySince has the time since which each new broker has been unable to take replicas.
 	unreadySince map[int32]time.Time
 	// leaving and drained are copies of the fields of the Scaling, and changedAt is when either of them last changed.
@@ -133,29 +135,29 @@ type Waiting struct {
 // twice, first to the old brokers and then to the new ones, and replicas of one partition could share a rack in between.
 //
 // The observation must include the registered brokers, and the log directories of the gained brokers.
-func (s Scaling) Next(cluster observed.Cluster, previous Waiting) (Step, Waiting) {
+func (s Scaling) Next(cluster observed.Cluster, previous WaitStartTimes) (Step, WaitStartTimes) {
 	if s.Done() {
-		return Step{}, Waiting{}
+		return Step{}, WaitStartTimes{}
 	}
-	step := Step{Operation: Operation{Mode: apiv1.ModeAddBrokers, Brokers: s.Gained}}
+	step := Step{Operation: Operation{Mode: apiv1.ModeAddBrokers, Brokers: s.AwaitingReplicas}}
 	if s.needsDrain() {
 		step.Operation = Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.Leaving}
 	}
 	registration, known := cluster.Registration.Get()
 	if !known {
-		step.Waits = fmt.Sprintf("the brokers could not be listed: %v", cluster.Registration.Err())
-		step.Overdue = true
+		step.WaitReason = fmt.Sprintf("the brokers could not be listed: %v", cluster.Registration.Err())
+		step.WaitIsOverdue = true
 		return step, previous
 	}
-	startTimes := Waiting{leaving: s.Leaving, drained: s.Drained, changedAt: cluster.At}
+	startTimes := WaitStartTimes{leaving: s.Leaving, drained: s.Drained, changedAt: cluster.At}
 	if slices.Equal(previous.leaving, s.Leaving) && previous.drained == s.Drained && !previous.changedAt.IsZero() {
 		startTimes.changedAt = previous.changedAt
 	}
 	unready := s.unreadyNewBrokers(cluster, previous)
 	startTimes.unreadySince = unready.unreadySince
-	step.Among = brokerids.Without(s.desiredBrokers(), unready.overdue)
+	step.EligibleBrokers = brokerids.Without(s.desiredBrokers(), unready.overdue)
 	if step.Mode == apiv1.ModeRemoveBrokers {
-		return s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.Among),
+		return s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.EligibleBrokers),
 			cluster.At.Sub(startTimes.changedAt)), startTimes
 	}
 	return s.additionStep(step, unready, cluster.At.Sub(startTimes.changedAt)), startTimes
@@ -166,16 +168,16 @@ func (s Scaling) Next(cluster observed.Cluster, previous Waiting) (Step, Waiting
 func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []string, waited time.Duration) Step {
 	switch {
 	case len(unready.overdue) < len(unready.unreadySince): // some unready broker is not overdue yet
-		step.Waits = "waiting for new brokers, so that replicas are copied only once: " + unready.String()
+		step.WaitReason = "waiting for new brokers, so that replicas are copied only once: " + unready.String()
 	case len(lostRacks) > 0 && len(unready.overdue) > 0:
 		// Only the overdue new brokers could replace the leaving brokers in these racks, so keep waiting for them. The user
 		// can end the wait by scaling down the node pool of the new brokers.
-		step.Among = s.desiredBrokers()
-		step.Overdue = true
-		step.Waits = fmt.Sprintf("waiting for new brokers, because no other is left in %s: %s. %s; to do without them, scale their pool down",
+		step.EligibleBrokers = s.desiredBrokers()
+		step.WaitIsOverdue = true
+		step.WaitReason = fmt.Sprintf("waiting for new brokers, because no other is left in %s: %s. %s; to do without them, scale their pool down",
 			strings.Join(lostRacks, " and "), unready, s.describeRemedy(unready))
 	case len(lostRacks) > 0 && waited < replacementPoolTimeout:
-		step.Waits = fmt.Sprintf("no other broker is left in %s; waiting a minute for a pool that replaces them", strings.Join(lostRacks, " and "))
+		step.WaitReason = fmt.Sprintf("no other broker is left in %s; waiting a minute for a pool that replaces them", strings.Join(lostRacks, " and "))
 	}
 	return step
 }
@@ -183,15 +185,15 @@ func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []stri
 // additionStep returns an add-brokers step with Waits set if it cannot start yet. If the step can start, overdue brokers are
 // left out of it.
 func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Duration) Step {
-	ready := brokerids.Without(s.Gained, unready.overdue)
+	ready := brokerids.Without(s.AwaitingReplicas, unready.overdue)
 	switch {
 	case len(unready.overdue) < len(unready.unreadySince):
-		step.Waits = "waiting for new brokers: " + unready.String()
+		step.WaitReason = "waiting for new brokers: " + unready.String()
 	case len(ready) == 0:
-		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", unready, s.describeRemedy(unready))
-		step.Overdue = true
-	case len(s.Leaving) > 0 && !s.AwaitsUser() && waited < brokerRemovalTimeout:
-		step.Waits = "waiting for the removal of " + describeBrokers(s.Leaving)
+		step.WaitReason = fmt.Sprintf("waiting for new brokers: %s. %s", unready, s.describeRemedy(unready))
+		step.WaitIsOverdue = true
+	case len(s.Leaving) > 0 && !s.AwaitsManualDrain() && waited < brokerRemovalTimeout:
+		step.WaitReason = "waiting for the removal of " + describeBrokers(s.Leaving)
 	default:
 		step.Brokers = ready
 	}
@@ -201,25 +203,25 @@ func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Dur
 // describeRemedy tells the user what to do about overdue brokers. Blocked brokers have no pods to check. Their problem is
 // described in another Warning condition of the Kafka.
 func (s Scaling) describeRemedy(unready unreadyBrokers) string {
-	if len(brokerids.Without(unready.overdue, s.Blocked)) == 0 {
+	if len(brokerids.Without(unready.overdue, s.UnableToStart)) == 0 {
 		return "See the other warnings"
 	}
 	return "Check their pods and cordons"
 }
 
-// Outdates reports whether a running operation has to end because it was planned for a different set of brokers. A broker that
+// Invalidates reports whether a running operation has to end because it was planned for a different set of brokers. A broker that
 // is only down for a while does not make an operation outdated.
-func (s Scaling) Outdates(running Operation, next Step) bool {
+func (s Scaling) Invalidates(running Operation, next Step) bool {
 	if running.Mode == apiv1.ModeRemoveBrokers {
-		hasMoreBrokers := len(brokerids.Without(next.Brokers, running.Brokers))+len(brokerids.Without(next.Among, running.Among)) > 0
+		hasMoreBrokers := len(brokerids.Without(next.Brokers, running.Brokers))+len(brokerids.Without(next.EligibleBrokers, running.EligibleBrokers)) > 0
 		return len(s.Leaving) == 0 || s.Cancels(running) || next.Mode == running.Mode && hasMoreBrokers
 	}
-	hasMoreBrokers := next.Waits == "" && len(brokerids.Without(next.Brokers, running.Brokers)) > 0
+	hasMoreBrokers := next.WaitReason == "" && len(brokerids.Without(next.Brokers, running.Brokers)) > 0
 	return running.Mode == "" || next.Mode != running.Mode || hasMoreBrokers || s.Cancels(running)
 }
 
 func (s Scaling) desiredBrokers() []int32 {
-	if s.Unnamed {
+	if s.AwaitsNodeIDs {
 		return append([]int32{unassignedID}, s.Staying...)
 	}
 	return s.Staying
@@ -264,7 +266,7 @@ func (n unreadyBrokers) String() string {
 	return strings.Join(words.AtMost(n.reasons, maxListedReasons), ", ")
 }
 
-func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous Waiting) unreadyBrokers {
+func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous WaitStartTimes) unreadyBrokers {
 	unready := unreadyBrokers{unreadySince: map[int32]time.Time{}}
 	for _, id := range s.desiredBrokers() {
 		since, wasUnready := previous.unreadySince[id]
@@ -272,7 +274,7 @@ func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous Waiting) u
 		if why == "" {
 			continue
 		}
-		blocked := slices.Contains(s.Blocked, id)
+		blocked := slices.Contains(s.UnableToStart, id)
 		if !wasUnready || blocked { // the timeout begins only once the broker is not blocked
 			since = cluster.At
 		}
@@ -292,7 +294,7 @@ func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous Waiting) u
 func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool) string {
 	registration, _ := cluster.Registration.Get()
 	b, registered := registration.Broker(id)
-	awaitsReplicas := slices.Contains(s.Gained, id)
+	awaitsReplicas := slices.Contains(s.AwaitingReplicas, id)
 	cordoned, hasUsableLogDir := cluster.Cordoned(id)
 	switch {
 	case id == unassignedID:
@@ -307,7 +309,7 @@ func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool)
 		return fmt.Sprintf("broker %d reports no usable log directory", id)
 	case cordoned:
 		return fmt.Sprintf("broker %d is cordoned", id)
-	case slices.Contains(s.Unconfirmed, id):
+	case slices.Contains(s.InUnreconciledPools, id):
 		return fmt.Sprintf("Strimzi has not acted on the last change of the pool of broker %d", id)
 	}
 	return ""

@@ -33,11 +33,11 @@ func shown(brokers string) observed.Cluster {
 func TestScalingWaitsForNewBrokersBeforeItEmptiesOldBrokers(t *testing.T) {
 	t.Parallel()
 	type ids = []int32
-	replace := autorebalance.Scaling{Staying: ids{0, 1, 3, 4}, Gained: ids{3, 4}, Leaving: ids{2}}
+	replace := autorebalance.Scaling{Staying: ids{0, 1, 3, 4}, AwaitingReplicas: ids{3, 4}, Leaving: ids{2}}
 	drained := replace
 	drained.Drained = true
 	shrink := autorebalance.Scaling{Staying: ids{0, 1}, Leaving: ids{2}}
-	grow := autorebalance.Scaling{Staying: ids{0, 1, 2}, Gained: ids{1, 2}}
+	grow := autorebalance.Scaling{Staying: ids{0, 1, 2}, AwaitingReplicas: ids{1, 2}}
 	const limit, almost = 15 * time.Minute, 15*time.Minute - time.Second
 	for name, tc := range map[string]struct {
 		scaling autorebalance.Scaling
@@ -57,10 +57,10 @@ func TestScalingWaitsForNewBrokersBeforeItEmptiesOldBrokers(t *testing.T) {
 		"overdue, and the rack has no other": {scaling: replace, brokers: "a b c x c:fenced", after: 24 * time.Hour, waits: `no other is left in rack "c"`, overdue: true},
 		"overdue, without racks":             {scaling: replace, brokers: "- - - x x", after: limit, begins: "Emptying broker 2 among [0 1]"},
 		"overdue, and all are replaced": {
-			scaling: autorebalance.Scaling{Staying: ids{1}, Gained: ids{1}, Leaving: ids{0}}, brokers: "- x", after: limit, waits: "no other is left in the cluster", overdue: true,
+			scaling: autorebalance.Scaling{Staying: ids{1}, AwaitingReplicas: ids{1}, Leaving: ids{0}}, brokers: "- x", after: limit, waits: "no other is left in the cluster", overdue: true,
 		},
 		"a new one that is not going to be filled": {scaling: autorebalance.Scaling{Staying: ids{0, 2}, Leaving: ids{1}}, brokers: "a a x", waits: "broker 2 is not registered"},
-		"new ones without an ID":                   {scaling: autorebalance.Scaling{Staying: ids{0}, Leaving: ids{1}, Unnamed: true}, brokers: "a a", waits: "no node ID yet"},
+		"new ones without an ID":                   {scaling: autorebalance.Scaling{Staying: ids{0}, Leaving: ids{1}, AwaitsNodeIDs: true}, brokers: "a a", waits: "no node ID yet"},
 
 		"a scale-down":                  {scaling: shrink, brokers: "a b b", begins: "Emptying broker 2 among [0 1]"},
 		"a rack is given up":            {scaling: shrink, brokers: "a b c", after: 59 * time.Second, waits: `no other broker is left in rack "c"`},
@@ -75,15 +75,15 @@ func TestScalingWaitsForNewBrokersBeforeItEmptiesOldBrokers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			seen := shown(tc.brokers)
-			_, waiting := tc.scaling.Next(seen, autorebalance.Waiting{})
+			_, waiting := tc.scaling.Next(seen, autorebalance.WaitStartTimes{})
 			seen.At = start.Add(tc.after)
 			step, _ := tc.scaling.Next(seen, waiting)
 			begins := ""
-			if step.Waits == "" {
-				begins = fmt.Sprint(step.Operation, " among ", step.Among)
+			if step.WaitReason == "" {
+				begins = fmt.Sprint(step.Operation, " among ", step.EligibleBrokers)
 			}
-			if begins != tc.begins || !strings.Contains(step.Waits, tc.waits) || step.Overdue != tc.overdue {
-				t.Errorf("begins %q, waits %q, overdue %v", begins, step.Waits, step.Overdue)
+			if begins != tc.begins || !strings.Contains(step.WaitReason, tc.waits) || step.WaitIsOverdue != tc.overdue {
+				t.Errorf("begins %q, waits %q, overdue %v", begins, step.WaitReason, step.WaitIsOverdue)
 			}
 		})
 	}
@@ -92,9 +92,9 @@ func TestScalingWaitsForNewBrokersBeforeItEmptiesOldBrokers(t *testing.T) {
 func TestScaleDownWaitsAndKeepsItsPlanWhileBrokersCannotBeListed(t *testing.T) {
 	t.Parallel()
 	s := autorebalance.Scaling{Staying: []int32{0, 1}, Leaving: []int32{2}}
-	begun, waiting := s.Next(shown("- - -"), autorebalance.Waiting{})
+	begun, waiting := s.Next(shown("- - -"), autorebalance.WaitStartTimes{})
 	step, _ := s.Next(observed.Cluster{At: start, Registration: observed.Unknown[observed.Registration](errors.New("no answer"))}, waiting)
-	if !strings.Contains(step.Waits, "no answer") || s.Outdates(begun.Operation, step) {
+	if !strings.Contains(step.WaitReason, "no answer") || s.Invalidates(begun.Operation, step) {
 		t.Errorf("%+v", step)
 	}
 }

@@ -40,7 +40,7 @@ func (w *world) reconcileCluster() bool {
 		}
 	}
 	w.at = w.at.Add(5 * time.Second)
-	in.Observed.At, in.Memory = w.at, w.memory
+	in.Observed.At, in.RetryState = w.at, w.memory
 	d := autorebalance.Decide(in)
 	w.memory = d.Memory
 	w.apply(d.Action)

@@ -38,13 +38,13 @@ func (d *decider) buildStatus() *apiv1.AutoRebalanceStatus {
 			status.LastTransitionTime = since.UTC().Format(time.RFC3339)
 		}
 	}
-	if len(d.scaling.Leaving) > 0 && !d.in.NoRebalancer {
+	if len(d.scaling.Leaving) > 0 && !d.in.NoRebalanceReconciler {
 		status.Modes = append(status.Modes,
 			apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeRemoveBrokers, Brokers: toInt64s(d.scaling.Leaving)})
 	}
-	if len(d.scaling.Gained) > 0 {
+	if len(d.scaling.AwaitingReplicas) > 0 {
 		status.Modes = append(status.Modes,
-			apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: toInt64s(d.scaling.Gained)})
+			apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: toInt64s(d.scaling.AwaitingReplicas)})
 	}
 	return status
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // filledBrokers are the brokers that already have their share of the replicas. All other staying brokers are returned in
-// Scaling.Gained. If filledBrokers is nil, that list is empty. Scaling.Drained is not set, because only Kafka knows whether
+// Scaling.AwaitingReplicas. If filledBrokers is nil, that list is empty. Scaling.Drained is not set, because only Kafka knows whether
 // the leaving brokers are empty.
 func ScalingOf(pools []*apiv1.KafkaNodePool, filledBrokers []int32) Scaling {
 	var s Scaling
@@ -25,17 +25,17 @@ func ScalingOf(pools []*apiv1.KafkaNodePool, filledBrokers []int32) Scaling {
 			s.Staying = append(s.Staying, pool.Current...)
 		}
 		if hasUnreconciledSpec(p) {
-			s.Unconfirmed = brokerids.Union(s.Unconfirmed, pool.Current)
+			s.InUnreconciledPools = brokerids.Union(s.InUnreconciledPools, pool.Current)
 		}
-		s.Unnamed = s.Unnamed || pool.Broker && ptr.Deref(p.Spec.Replicas, 0) > int64(brokerCount)
+		s.AwaitsNodeIDs = s.AwaitsNodeIDs || pool.Broker && ptr.Deref(p.Spec.Replicas, 0) > int64(brokerCount)
 	}
 	for _, a := range nodepool.Assign(brokerPools, nil) {
-		s.Leaving = brokerids.Union(s.Leaving, a.Removed, a.UsedToBeBroker)
+		s.Leaving = brokerids.Union(s.Leaving, a.Removed, a.LosingBrokerRole)
 	}
 	s.Staying = brokerids.Without(brokerids.Union(s.Staying), s.Leaving)
-	s.Unconfirmed = brokerids.Both(s.Unconfirmed, s.Staying)
+	s.InUnreconciledPools = brokerids.Intersection(s.InUnreconciledPools, s.Staying)
 	if filledBrokers != nil {
-		s.Gained = brokerids.Without(s.Staying, filledBrokers)
+		s.AwaitingReplicas = brokerids.Without(s.Staying, filledBrokers)
 	}
 	return s
 }

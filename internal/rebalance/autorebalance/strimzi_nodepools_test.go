@@ -23,7 +23,7 @@ func TestScalingListsTheBrokersOfNodePoolsThatStrimziHasNotReconciled(t *testing
 	changed, other := strimzisPool("a", 2, 0, 1), strimzisPool("b", 1, 2)
 	changed.Generation, changed.Status.ObservedGeneration = 3, 2
 	other.Generation, other.Status.ObservedGeneration = 5, 5
-	if got := ScalingOf([]*apiv1.KafkaNodePool{changed, other}, nil).Unconfirmed; !slices.Equal(got, []int32{0, 1}) {
+	if got := ScalingOf([]*apiv1.KafkaNodePool{changed, other}, nil).InUnreconciledPools; !slices.Equal(got, []int32{0, 1}) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -56,7 +56,7 @@ func TestLeavingAndNewBrokersAreDerivedFromStrimziNodePools(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got := ScalingOf(tc.pools, tc.known)
-			if !slices.Equal(got.Leaving, tc.leaving) || !slices.Equal(got.Gained, tc.gained) || got.Unnamed != tc.unnamed {
+			if !slices.Equal(got.Leaving, tc.leaving) || !slices.Equal(got.AwaitingReplicas, tc.gained) || got.AwaitsNodeIDs != tc.unnamed {
 				t.Errorf("got %+v, want %v to leave and %v gained", got, tc.leaving, tc.gained)
 			}
 		})

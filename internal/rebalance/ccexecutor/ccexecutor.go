@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// Interval is the time between two calls of Execution.Turn. By default, Cruise Control accepts five requests within five
+// PollInterval is the time between two calls of Execution.Turn. By default, Cruise Control accepts five requests within five
 // seconds from all clients together, and each call makes two or three.
-const Interval = 10 * time.Second
+const PollInterval = 10 * time.Second
 
 const (
 	// stopTimeout is how long to wait for a stopped task to end, and for any reassignments that it has left behind.
@@ -57,10 +57,10 @@ type Execution struct {
 	Clock         clock.PassiveClock
 	// ID is unique to this execution, and the same after a restart.
 	ID string
-	// Rates are the replication throttle rates from before the execution, for the brokers whose rates are known.
-	Rates map[int32]observed.ThrottleRates
-	// Begun reports that Cruise Control may have moved replicas. Set it to continue after a restart.
-	Begun bool
+	// OriginalRates are the replication throttle rates from before the execution, for the brokers whose rates are known.
+	OriginalRates map[int32]observed.ThrottleRates
+	// MayHaveStartedTask reports that Cruise Control may have moved replicas. Set it to continue after a restart.
+	MayHaveStartedTask bool
 
 	// lastRequest is the request with which this process last tried to start a task.
 	lastRequest *cruisecontrol.Request
@@ -88,7 +88,7 @@ type Execution struct {
 //
 // The state Done only says that the task is over, not that it had any effect: Cruise Control also completes a task whose
 // moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
-func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error) {
+func (e *Execution) Turn(ctx context.Context, o RebalanceSpec) (executor.Progress, error) {
 	if !o.Stop {
 		e.stopOrderedAt = time.Time{}
 	} else if e.stopOrderedAt.IsZero() {
@@ -118,9 +118,9 @@ func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Pr
 	return p
 }
 
-func (e *Execution) advance(ctx context.Context, o Order) (executor.Progress, error) {
+func (e *Execution) advance(ctx context.Context, o RebalanceSpec) (executor.Progress, error) {
 	// Both flags forbid a new task. They differ only for a running task: Stop cancels it, and Withdrawn lets it finish.
-	if !e.Begun && (o.Stop || o.Withdrawn) {
+	if !e.MayHaveStartedTask && (o.Stop || o.NoNewTask) {
 		return e.progress.finalProgress(executor.Stopped, "Cruise Control had not started"), nil
 	}
 	// The tasks are read before the state of Cruise Control's executor. A task can appear completed between the calculation
@@ -142,7 +142,7 @@ func (e *Execution) advance(ctx context.Context, o Order) (executor.Progress, er
 
 // continueWithoutTask decides and acts while no task of the execution is running: it starts a task, waits, or ends the
 // execution. task is the latest task of the execution, or the zero value if Cruise Control knows of none.
-func (e *Execution) continueWithoutTask(ctx context.Context, o Order, task cruisecontrol.Task,
+func (e *Execution) continueWithoutTask(ctx context.Context, o RebalanceSpec, task cruisecontrol.Task,
 	executorState cruisecontrol.Executor,
 ) (executor.Progress, error) {
 	cluster, err := Observe(ctx, e.Kafka)
@@ -180,7 +180,7 @@ func (e *Execution) expiredTask() cruisecontrol.Task {
 
 // superviseRunningTask reports the progress of a running task. It stops the task if the Order has changed, because Cruise
 // Control cannot change the throttle or the destination brokers of a running task.
-func (e *Execution) superviseRunningTask(ctx context.Context, o Order, task cruisecontrol.Task,
+func (e *Execution) superviseRunningTask(ctx context.Context, o RebalanceSpec, task cruisecontrol.Task,
 	executorState cruisecontrol.Executor,
 ) (executor.Progress, error) {
 	if executorState.Task != task.ID {
@@ -190,7 +190,7 @@ func (e *Execution) superviseRunningTask(ctx context.Context, o Order, task crui
 		}
 		return e.progress.runningProgress("Cruise Control is preparing task " + task.ID), err
 	}
-	e.Begun = true
+	e.MayHaveStartedTask = true
 	e.throttlesRestored = false
 	e.lastExecutingTask = task
 	e.progress.measure(executorState, o.Throttle, e.Clock.Now())
@@ -208,7 +208,7 @@ func (e *Execution) superviseRunningTask(ctx context.Context, o Order, task crui
 }
 
 // checkStopping records that a task is being stopped, and returns an error if the task cannot be expected to end.
-func (e *Execution) checkStopping(ctx context.Context, o Order, task string) error {
+func (e *Execution) checkStopping(ctx context.Context, o RebalanceSpec, task string) error {
 	if e.ignoredTask != task || e.taskStopRequestedAt.IsZero() {
 		e.ignoredTask = task
 		e.taskStopRequestedAt = e.Clock.Now()
@@ -220,7 +220,7 @@ func (e *Execution) checkStopping(ctx context.Context, o Order, task string) err
 	return err
 }
 
-func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decision) (executor.Progress, error) {
+func (e *Execution) apply(ctx context.Context, o RebalanceSpec, cluster Cluster, d decision) (executor.Progress, error) {
 	if d.restoreThrottles && !e.throttlesRestored {
 		if err := e.tryRestoreThrottles(ctx, o, cluster); err != nil {
 			return e.progress.waitingProgress(executor.Refused, err.Error()), nil
@@ -242,7 +242,7 @@ func (e *Execution) startTask(ctx context.Context, request cruisecontrol.Request
 	result, err := e.CruiseControl.Submit(ctx, request, "")
 	accepted := err == nil || errors.Is(err, cruisecontrol.ErrPending)
 	if accepted || errors.Is(err, cruisecontrol.ErrUnavailable) {
-		e.Begun = true
+		e.MayHaveStartedTask = true
 		e.throttlesRestored = false
 	} else if result.Task != "" {
 		e.ignoredTask = result.Task
@@ -256,7 +256,7 @@ func (e *Execution) startTask(ctx context.Context, request cruisecontrol.Request
 			e.moves.record(result.Task, result.Moves)
 		}
 		return e.progress.runningProgress("Cruise Control is preparing task " + result.Task), nil
-	case cluster.Final(request, err):
+	case cluster.IsPermanentError(request, err):
 		return e.progress.finalProgress(executor.Failed, err.Error()), nil
 	}
 	return executor.Progress{}, err
@@ -272,9 +272,9 @@ func (e *Execution) diagnoseFailure(ctx context.Context, d decision, cluster Clu
 	switch {
 	case err == nil:
 		return e.progress.finalProgress(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
-	case cluster.Final(d.request, err):
+	case cluster.IsPermanentError(d.request, err):
 		return e.progress.finalProgress(executor.Failed, err.Error()), nil
-	case result.Task == d.task || errors.Is(err, cruisecontrol.ErrForgotten):
+	case result.Task == d.task || errors.Is(err, cruisecontrol.ErrUnknownTask):
 		e.ignoredTask = d.task
 	}
 	return executor.Progress{}, err

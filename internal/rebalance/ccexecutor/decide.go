@@ -65,7 +65,7 @@ type decision struct {
 //     with another reason was started with other settings.
 //   - task is the latest task of the execution, if there is one.
 //   - busy reports that Cruise Control is executing somebody else's task.
-func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluster) decision {
+func decide(o RebalanceSpec, reason string, task cruisecontrol.Task, busy bool, c Cluster) decision {
 	d := decideIgnoringOthers(o, reason, task, c)
 	switch {
 	case busy && d.action == actionStart:
@@ -83,7 +83,7 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 }
 
 // decideIgnoringOthers is the decision if nobody else moves replicas.
-func decideIgnoringOthers(o Order, reason string, task cruisecontrol.Task, c Cluster) decision {
+func decideIgnoringOthers(o RebalanceSpec, reason string, task cruisecontrol.Task, c Cluster) decision {
 	if o.Stop {
 		return decision{action: actionEnd, state: executor.Stopped, message: "the task of Cruise Control was stopped"}
 	}
@@ -99,7 +99,7 @@ func decideIgnoringOthers(o Order, reason string, task cruisecontrol.Task, c Clu
 		return decision{action: actionEnd, state: executor.Failed, message: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:
 		return decision{action: actionDiagnose, request: request, task: task.ID}
-	case o.Withdrawn: // the caller does not ask to stop, but forbids a new task
+	case o.NoNewTask: // the caller does not ask to stop, but forbids a new task
 		return decision{action: actionEnd, state: executor.Stopped, message: "no task is running in Cruise Control, and no new task is started for this request"}
 	}
 	return decision{action: actionStart, request: request}

@@ -45,7 +45,7 @@ func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
 // fetchMoves asks Cruise Control for the moves of a task whose response this process has not received. o describes the
 // rebalance for which the task was started. The function has to send the original request again, because Cruise Control repeats a
 // response only for a request with the same parameters (UserTaskManager.getUserTaskByUserTaskId).
-func (e *Execution) fetchMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
+func (e *Execution) fetchMoves(ctx context.Context, o RebalanceSpec, task cruisecontrol.Task) error {
 	// Cruise Control lists the individual moves only in the response to a verbose request.
 	if !task.Verbose || e.moves.task == task.ID {
 		return nil
@@ -62,7 +62,7 @@ func (e *Execution) fetchMoves(ctx context.Context, o Order, task cruisecontrol.
 	result, err := e.CruiseControl.Submit(ctx, *request, task.ID)
 	e.moves.fetchAttempts++
 	// If Cruise Control no longer knows the task, asking again is useless, and the moves stay unknown.
-	if err != nil && !errors.Is(err, cruisecontrol.ErrForgotten) && e.moves.fetchAttempts < maxFetchAttempts {
+	if err != nil && !errors.Is(err, cruisecontrol.ErrUnknownTask) && e.moves.fetchAttempts < maxFetchAttempts {
 		return err
 	}
 	e.moves.record(task.ID, result.Moves)

@@ -12,14 +12,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Order describes the rebalance that an Execution asks of Cruise Control. It may change between two polls (calls of
+// RebalanceSpec describes the rebalance that an Execution asks of Cruise Control. It may change between two polls (calls of
 // Execution.Turn).
-type Order struct {
+type RebalanceSpec struct {
 	cruisecontrol.Request
 	// Cordons are the brokers that must get no replicas.
 	Cordons map[int32]bool
-	// Stop and Withdrawn both keep a new task from starting. Stop also stops a running task, while Withdrawn lets it finish.
-	Stop, Withdrawn bool
+	// Stop and NoNewTask both keep a new task from starting. Stop also stops a running task, while NoNewTask lets it finish.
+	Stop, NoNewTask bool
 }
 
 func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.Sum256([]byte(id))) }
@@ -27,12 +27,12 @@ func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.
 // reasonParameter returns the value for the reason parameter of the request, a free text that Cruise Control stores with the
 // task. The value consists of two hashes. The hash of the execution's ID identifies the task after a restart. The hash of the
 // settings shows whether the Order has changed, so that the task has to be started anew.
-func (o Order) reasonParameter(id string) string {
+func (o RebalanceSpec) reasonParameter(id string) string {
 	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
 
 // cordonedDestinations returns the cordoned brokers that Cruise Control would move replicas to.
-func (o Order) cordonedDestinations() []int32 {
+func (o RebalanceSpec) cordonedDestinations() []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Cordons)), func(id int32) bool {
 		switch o.Endpoint {
 		case cruisecontrol.Rebalance:
@@ -82,7 +82,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 // Request returns the request for an Order, adjusted for the cordons, which Cruise Control does not know about. needed is
 // false if the brokers to remove are already empty, and the request must then not be sent, because Cruise Control would move
 // unrelated replicas.
-func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
+func (c Cluster) Request(o RebalanceSpec) (r cruisecontrol.Request, needed bool, err error) {
 	r = o.Request
 	brokersToAvoid := o.cordonedDestinations()
 	switch r.Endpoint {
@@ -120,7 +120,7 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 //     (Executor.handleDeadInterBrokerReplicaTasks).
 //   - A Kafka version without cordons refuses nothing. Cruise Control could then move replicas to the cordoned broker,
 //     because it ignores the destination brokers when it swaps two replicas.
-func (c Cluster) checkCordons(o Order) error {
+func (c Cluster) checkCordons(o RebalanceSpec) error {
 	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance ||
 		o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
 		return nil
@@ -136,7 +136,7 @@ func (c Cluster) checkCordons(o Order) error {
 
 // taskRequest returns the request that starts a task for an Order. If the given task was started with the same reason, the
 // request has the same parameters as the one that started it.
-func (c Cluster) taskRequest(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
+func (c Cluster) taskRequest(o RebalanceSpec, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
 	r, needed, err = c.Request(o)
 	r.Execute = true
 	r.Reason = reason
@@ -157,10 +157,10 @@ func (c Cluster) runningBrokersExcept(excluded []int32) []int32 {
 	return ids
 }
 
-// Final reports whether the error of a request is permanent, so that retrying is useless. Normally that is so if Cruise
+// IsPermanentError reports whether the error of a request is permanent, so that retrying is useless. Normally that is so if Cruise
 // Control has refused the request. An "unknown broker" error is permanent only if Kafka does not know the broker either,
 // because Cruise Control learns of new brokers minutes later.
-func (c Cluster) Final(r cruisecontrol.Request, err error) bool {
+func (c Cluster) IsPermanentError(r cruisecontrol.Request, err error) bool {
 	if !errors.Is(err, cruisecontrol.ErrUnknownBroker) {
 		return errors.Is(err, cruisecontrol.ErrRefused)
 	}

@@ -39,7 +39,7 @@ func (m *progressTracker) measure(executorState cruisecontrol.Executor, throttle
 func (m *progressTracker) runningProgress(note string) executor.Progress {
 	p := m.last
 	p.State = executor.Running
-	p.Again = Interval
+	p.Again = PollInterval
 	p.Note = note
 	return p
 }

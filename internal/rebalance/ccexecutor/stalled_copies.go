@@ -26,7 +26,7 @@ type replicaCopy struct {
 	leader int32
 	// lag is how many offsets the replica is behind its leader.
 	lag     observed.Value[int64]
-	catchUp executor.Gain
+	catchUp executor.CatchUpTracker
 }
 
 type replica struct {
@@ -85,12 +85,12 @@ func (c *copyTracker) measure(ctx context.Context, kafka Kafka, now time.Time) {
 	for i := range c.replicas {
 		newReplica := &c.replicas[i]
 		newReplica.lag = ends.lag(newReplica)
-		newReplica.catchUp = executor.NewGain(now)
+		newReplica.catchUp = executor.NewCatchUpTracker(now)
 		if last, seen := previous[newReplica.replica]; seen {
 			newReplica.catchUp = last.catchUp
 		}
 		if lag, known := newReplica.lag.Get(); known {
-			newReplica.catchUp = newReplica.catchUp.After(now, lag, ends[newReplica.broker][newReplica.TopicPartition])
+			newReplica.catchUp = newReplica.catchUp.WithReading(now, lag, ends[newReplica.broker][newReplica.TopicPartition])
 		}
 	}
 }

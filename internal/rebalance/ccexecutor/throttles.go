@@ -34,7 +34,7 @@ const restoreTimeout = 2 * time.Minute
 
 // tryRestoreThrottles returns an error as long as another attempt should follow. After restoreTimeout it records a
 // warning instead, and the execution continues.
-func (e *Execution) tryRestoreThrottles(ctx context.Context, o Order, c Cluster) error {
+func (e *Execution) tryRestoreThrottles(ctx context.Context, o RebalanceSpec, c Cluster) error {
 	if e.restoreStartedAt.IsZero() {
 		e.restoreStartedAt = e.Clock.Now()
 	}
@@ -57,7 +57,7 @@ func (e *Execution) tryRestoreThrottles(ctx context.Context, o Order, c Cluster)
 //
 // There are two things to repair. If Cruise Control is killed, it leaves its throttles behind. If it ends a task normally, it
 // also deletes the rates that were set before the task.
-func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, isLastAttempt bool) error {
+func (e *Execution) restoreThrottles(ctx context.Context, o RebalanceSpec, c Cluster, isLastAttempt bool) error {
 	topics := c.topics
 	if o.Endpoint == cruisecontrol.TopicConfiguration {
 		topics = slices.Sorted(maps.Keys(o.Factors))
@@ -113,16 +113,16 @@ func throttledBrokers(replicas map[string]observed.ThrottledReplicas) map[int32]
 	return throttled
 }
 
-func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, throttled map[int32]bool) (firstErr error) {
+func (e *Execution) restoreRates(ctx context.Context, o RebalanceSpec, c Cluster, throttled map[int32]bool) (firstErr error) {
 	for _, b := range c.brokers {
-		originalRates, wasRecorded := e.Rates[b.ID]
+		originalRates, wasRecorded := e.OriginalRates[b.ID]
 		switch {
 		case b.Fenced && throttled[b.ID]:
 			// For a fenced broker, this works only if the addresses of the controllers are known. A failure is
 			// harmless, because a rate limits nothing without throttled replicas.
 			_ = e.Kafka.SetThrottleRates(ctx, b.ID, originalRates)
 		case b.Fenced:
-		case throttled[b.ID] || e.Begun && (wasRecorded || o.Throttle > 0):
+		case throttled[b.ID] || e.MayHaveStartedTask && (wasRecorded || o.Throttle > 0):
 			if err := e.restoreBrokerRates(ctx, b.ID, o.Throttle, throttled[b.ID]); err != nil {
 				firstErr = cmp.Or(firstErr, fmt.Errorf("broker %d: %w", b.ID, err))
 			}
@@ -139,7 +139,7 @@ func (e *Execution) restoreBrokerRates(ctx context.Context, broker int32, thrott
 	if err != nil {
 		return err
 	}
-	originalRates := e.Rates[broker]
+	originalRates := e.OriginalRates[broker]
 	setByOthers := !hasLeftovers &&
 		(ptr.Deref(current.Leader, throttle) != throttle || ptr.Deref(current.Follower, throttle) != throttle)
 	if setByOthers || ptr.Equal(current.Leader, originalRates.Leader) && ptr.Equal(current.Follower, originalRates.Follower) {

@@ -21,7 +21,7 @@ import (
 //   - the leader and follower rates, unless other throttled replicas remain, which may need these rates.
 func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 	out := &proposal.Proposal{
-		MadeAt: p.MadeAt, ClusterID: p.ClusterID, Operation: p.Operation, Brokers: p.Brokers, Steps: slices.Clone(p.Replaces),
+		MadeAt: p.MadeAt, ClusterID: p.ClusterID, Operation: p.Operation, Brokers: p.Brokers, Steps: slices.Clone(p.ReassignmentsToCancel),
 		Throttles: proposal.Throttles{Rates: maps.Clone(s.Throttles.Rates), Replicas: map[string]observed.ThrottledReplicas{}},
 	}
 	adopted := map[observed.TopicPartition]bool{}
@@ -31,7 +31,7 @@ func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
 		// After an attempt to overwrite a reassignment, Kafka may list a replica as both being added and being removed.
 		// isOwnReassignment recognizes such a reassignment only if that replica is in the step's original assignment, From.
 		if current := s.Partition(step.Topic, step.Partition); current != nil {
-			step.From = slices.Concat(step.From, brokerids.Both(current.Adding, current.Removing))
+			step.From = slices.Concat(step.From, brokerids.Intersection(current.Adding, current.Removing))
 		}
 	}
 	for topic, lists := range s.Throttles.Replicas {

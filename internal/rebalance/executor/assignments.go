@@ -109,7 +109,7 @@ func isBetweenFromAndTo(s *proposal.Step, replicas []int32) bool {
 // There is one exception. If a reassignment to a broker was overwritten, Kafka may list that broker in both Adding and
 // Removing. Such a broker is ignored in Adding if it is in From.
 func isOwnReassignment(s *proposal.Step, p *observed.Partition) bool {
-	adding := brokerids.Without(p.Adding, brokerids.Both(p.Removing, s.From))
+	adding := brokerids.Without(p.Adding, brokerids.Intersection(p.Removing, s.From))
 	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) &&
 		isAssignmentOfStep(s, brokerids.Without(p.Replicas, p.Removing))
 }

@@ -35,7 +35,7 @@ func (d *decisionState) classify() {
 
 func (d *decisionState) classifyStep(s *step) {
 	switch {
-	case s.current == nil || s.current.Unlisted:
+	case s.current == nil || s.current.MissingFromMetadata:
 		if d.shouldWaitForMetadata(s) || s.current != nil {
 			s.markWaiting(NotShown, "Kafka does not show the partition at the moment")
 		} else {

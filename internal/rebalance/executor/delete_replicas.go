@@ -56,7 +56,7 @@ func (d *decisionState) tryCancel(s *step) bool {
 		}
 	}
 	// Replicas on brokers that will never return are not waited for, unless the partition has no others.
-	staying := brokerids.Without(s.existingReplicas, d.settings.Lost)
+	staying := brokerids.Without(s.existingReplicas, d.settings.LostBrokers)
 	if len(staying) == 0 {
 		staying = s.existingReplicas
 	}

@@ -60,5 +60,5 @@ func (d *decisionState) shouldElect(s *step) bool {
 	preferred := s.To[0]
 	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElectionAttempts &&
 		!d.isDemotedSinceProposal(preferred) &&
-		(d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
+		(d.proposal.Operation.Mode == placement.UserAssignment || !slices.Contains(d.proposal.Demoted(), preferred))
 }

@@ -86,7 +86,7 @@ func (d *decisionState) giveUpRestoringThrottles() {
 		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxListedItems), removeThrottlesHint)
 	}
 	if topics := slices.Sorted(maps.Keys(d.throttledReplicasToRemove)); len(topics) > 0 {
-		d.warn("the throttled replicas of %s may still be in the topic configs; %s", words.Named("topic", topics, maxListedItems), removeThrottlesHint)
+		d.warn("the throttled replicas of %s may still be in the topic configs; %s", words.NounWithNames("topic", topics, maxListedItems), removeThrottlesHint)
 	}
 	for _, w := range d.throttleWaits[:min(len(d.throttleWaits), maxListedItems)] {
 		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottlesHint)

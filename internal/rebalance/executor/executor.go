@@ -149,7 +149,7 @@ type decisionState struct {
 	// cancelledCopies are copies that this iteration cancels.
 	cancelledCopies []cancelledCopy
 	// copyProgress tracks whether each copy in flight catches up. stalledCopies counts the copies that make no progress.
-	copyProgress  map[replica]Gain
+	copyProgress  map[replica]CatchUpTracker
 	stalledCopies int
 	// slowdownCause describes what last caused the adaptive rate to be lowered.
 	slowdownCause string
@@ -199,8 +199,8 @@ type Settings struct {
 	Cordons map[int32]bool
 	// Demoted are brokers that must not lead, in addition to those whose demotion the sluice CLI has recorded in Kafka.
 	Demoted map[int32]bool
-	// Lost are brokers that will not return. A cancellation does not wait for their replicas to be in sync.
-	Lost []int32
+	// LostBrokers are brokers that will not return. A cancellation does not wait for their replicas to be in sync.
+	LostBrokers []int32
 	// Stop ends the run within minutes: copies in flight are cancelled if that is safe, else they
 	// are left to Kafka; throttles are restored.
 	Stop bool

@@ -93,7 +93,7 @@ type history struct {
 	// The progress of the run.
 
 	progress     Progress
-	copyProgress map[replica]Gain
+	copyProgress map[replica]CatchUpTracker
 	// samples have the copied bytes of the last rateWindow, the oldest first.
 	samples []progressSample
 	// stopTimer measures the time since the run was asked to stop. restoreTimer measures the time since all steps ended,
@@ -176,7 +176,7 @@ func newHistory(p *proposal.Proposal) history {
 	for id := range brokers {
 		original[id] = observed.Known(p.Throttles.Rates[id])
 	}
-	for _, id := range p.Unread() { // the brokers that did not report their rates when the proposal was made
+	for _, id := range p.BrokersWithUnknownThrottles() { // the brokers that did not report their rates when the proposal was made
 		original[id] = observed.Unknown[observed.ThrottleRates](errBrokerDown)
 	}
 	return history{

@@ -52,7 +52,7 @@ func (d *decisionState) adaptTargetOrder(s *step, planned *proposal.Step) {
 	current := s.current.Replicas
 	target := planned.To
 	switch {
-	case d.proposal.Operation.Mode == placement.Assigned: // the user has specified the order
+	case d.proposal.Operation.Mode == placement.UserAssignment: // the user has specified the order
 	case slices.Equal(current, planned.From):
 	case brokerids.Same(current, planned.To):
 		target = current
@@ -89,7 +89,7 @@ func (s *step) orderMayComeFromCancellation() bool {
 	}
 	// There are two signs: the last replica is one that the step removes, or the first replica is the one that comes first in
 	// the target assignment.
-	return s.replicaOrderSuggestsCancellation() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
+	return s.replicaOrderSuggestsCancellation() || slices.Index(brokerids.Intersection(s.To, current), current[0]) == 0
 }
 
 // skipIfReassigned skips the leader change of a partition that somebody else has reassigned, or is reassigning. It reports

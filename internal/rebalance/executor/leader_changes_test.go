@@ -18,7 +18,7 @@ import (
 
 func (w *world) proposeLeaders(to lists) *proposal.Proposal {
 	p := w.propose(map[string]lists{"t": to})
-	p.Operation.Mode = placement.Leaders
+	p.Operation.Mode = placement.BalanceLeaders
 	return p
 }
 

@@ -19,9 +19,9 @@ type Leftovers struct {
 	Rates map[int32]observed.ThrottleRates
 }
 
-// FindLeftovers returns the throttled replicas of partitions that are not being reassigned. If no reassignment at all is in
+// FindLeftoverThrottles returns the throttled replicas of partitions that are not being reassigned. If no reassignment at all is in
 // flight, it also returns the rates that were set with them.
-func FindLeftovers(s *proposal.Snapshot) Leftovers {
+func FindLeftoverThrottles(s *proposal.Snapshot) Leftovers {
 	reassigning := map[observed.TopicPartition]bool{}
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; p.Reassigning() {
@@ -73,15 +73,15 @@ func (l *Leftovers) String() string {
 	brokers := slices.Sorted(maps.Keys(l.Rates))
 	switch {
 	case len(brokers) == 0:
-		return "the throttled replicas of " + words.Named("topic", topics, maxListedItems)
+		return "the throttled replicas of " + words.NounWithNames("topic", topics, maxListedItems)
 	case len(topics) == 0:
 		return "the rates of " + words.Brokers(brokers, maxListedItems)
 	}
-	return "the throttled replicas of " + words.Named("topic", topics, maxListedItems) + ", and the rates of " + words.Brokers(brokers, maxListedItems)
+	return "the throttled replicas of " + words.NounWithNames("topic", topics, maxListedItems) + ", and the rates of " + words.Brokers(brokers, maxListedItems)
 }
 
 // Remove removes the leftovers from Kafka. currentRates has the rates of all brokers, so that their other rates can be kept.
-// The rates are removed before the throttled replicas, because FindLeftovers could not find them again without the throttled
+// The rates are removed before the throttled replicas, because FindLeftoverThrottles could not find them again without the throttled
 // replicas.
 func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, currentRates map[int32]observed.ThrottleRates) error {
 	for _, id := range slices.Sorted(maps.Keys(l.Rates)) {

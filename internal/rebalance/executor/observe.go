@@ -133,7 +133,7 @@ func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObserv
 		rates observed.Value[observed.ThrottleRates]
 		dirs  observed.Value[[]observed.LogDir]
 	}
-	answers := observed.AskEach(brokers, func(b observed.Broker) answer {
+	answers := observed.MapConcurrently(brokers, func(b observed.Broker) answer {
 		if b.Fenced {
 			// Only the broker itself can report its rates. While it is down, keep the rates that were last read or set.
 			return answer{v.throttleRates[b.ID], observed.Unknown[[]observed.LogDir](errBrokerDown)}

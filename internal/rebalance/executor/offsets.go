@@ -97,7 +97,7 @@ func (e *Executor) replicasToWatch(v *observation, fresh *brokerObservations) ma
 func listOffsets(ctx context.Context, partitionsByBroker map[int32][]observed.TopicPartition,
 	readFromBroker func(context.Context, int32, []observed.TopicPartition) (map[observed.TopicPartition]int64, error),
 ) offsets {
-	answers := observed.AskEach(slices.Collect(maps.Keys(partitionsByBroker)), func(id int32) map[observed.TopicPartition]int64 {
+	answers := observed.MapConcurrently(slices.Collect(maps.Keys(partitionsByBroker)), func(id int32) map[observed.TopicPartition]int64 {
 		answer, _ := readFromBroker(ctx, id, partitionsByBroker[id])
 		return answer
 	})

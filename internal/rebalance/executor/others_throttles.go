@@ -48,7 +48,7 @@ type throttleOwnership struct {
 
 func newThrottleOwnership(p *proposal.Proposal) throttleOwnership {
 	o := throttleOwnership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)),
-		includesEarlierProposals: p.Operation.Mode == placement.ChangeReplicas}
+		includesEarlierProposals: p.Operation.Mode == placement.ChangeReplicationFactor}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaderSide, followerSide} {
 			for _, entry := range side.entriesIn(lists) {

@@ -19,10 +19,10 @@ const (
 	recoveryReadings = 6
 )
 
-// Gain tracks whether a new replica is catching up with its leader. It is exported for rebalances that Cruise Control executes
+// CatchUpTracker tracks whether a new replica is catching up with its leader. It is exported for rebalances that Cruise Control executes
 // (package ccexecutor). Normally only a new smallest lag counts as progress, because even the lag of a copy that is too slow
 // falls between bursts of writes.
-type Gain struct {
+type CatchUpTracker struct {
 	// progressAt is when the copy last made progress, or started.
 	progressAt time.Time
 	// smallestLag and latestLag are valid only if hasReading is set. shrinkingReadings counts the consecutive readings in
@@ -35,16 +35,18 @@ type Gain struct {
 	fetchedAt time.Time
 }
 
-// NewGain returns the Gain of a copy that is observed for the first time.
-func NewGain(at time.Time) Gain { return Gain{progressAt: at, fetchedAt: at} }
+// NewCatchUpTracker returns the Gain of a copy that is observed for the first time.
+func NewCatchUpTracker(at time.Time) CatchUpTracker {
+	return CatchUpTracker{progressAt: at, fetchedAt: at}
+}
 
 // Stalled reports whether the copy has made no progress for stallThreshold.
-func (g Gain) Stalled(now time.Time) bool { return now.Sub(g.progressAt) >= stallThreshold }
+func (g CatchUpTracker) Stalled(now time.Time) bool { return now.Sub(g.progressAt) >= stallThreshold }
 
-// After returns the Gain updated with a new reading of the copy's lag and end offset.
-func (g Gain) After(at time.Time, lag, end int64) Gain {
+// WithReading returns the Gain updated with a new reading of the copy's lag and end offset.
+func (g CatchUpTracker) WithReading(at time.Time, lag, end int64) CatchUpTracker {
 	if !g.hasReading {
-		return Gain{progressAt: g.progressAt, hasReading: true,
+		return CatchUpTracker{progressAt: g.progressAt, hasReading: true,
 			smallestLag: lag, latestLag: lag, endOffset: end, fetchedAt: g.progressAt}
 	}
 	g.shrinkingReadings++
@@ -66,7 +68,7 @@ func (g Gain) After(at time.Time, lag, end int64) Gain {
 // findStalls counts the copies that make no progress. It gives their steps the reason Stalled, unless they already have
 // another reason to wait.
 func (d *decisionState) findStalls() {
-	d.copyProgress = map[replica]Gain{}
+	d.copyProgress = map[replica]CatchUpTracker{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		for _, c := range s.copies {
@@ -85,14 +87,14 @@ func (d *decisionState) findStalls() {
 
 // trackCopy returns the Gain of a copy, and stores it in d.copyProgress. It updates the Gain with lag and end only if they
 // are known and were just read from the brokers.
-func (d *decisionState) trackCopy(s *step, broker int32, known bool, lag, end int64) Gain {
+func (d *decisionState) trackCopy(s *step, broker int32, known bool, lag, end int64) CatchUpTracker {
 	key := replica{s.key(), broker}
 	g, isTracked := d.history.copyProgress[key]
 	if !isTracked {
-		g = NewGain(d.observation.at)
+		g = NewCatchUpTracker(d.observation.at)
 	}
 	if known && d.observation.polledAt.Equal(d.observation.at) {
-		g = g.After(d.observation.at, lag, end)
+		g = g.WithReading(d.observation.at, lag, end)
 	}
 	d.copyProgress[key] = g
 	return g
@@ -105,7 +107,7 @@ func (d *decisionState) markStalled(s *step, why string) {
 	}
 }
 
-func (d *decisionState) explainStall(s *step, broker int32, g Gain) string {
+func (d *decisionState) explainStall(s *step, broker int32, g CatchUpTracker) string {
 	leader := s.current.Leader
 	symptom := fmt.Sprintf("the copy to broker %d has not reduced its lag for two minutes", broker)
 	for _, id := range []int32{broker, leader} {

@@ -44,10 +44,10 @@ func (d *decisionState) abandonUnfinishedSteps() {
 		s.mayBeMovingDirs = false
 	}
 	if len(stillReassigning) > 0 {
-		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.Named("partition", stillReassigning, maxListedItems))
+		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.NounWithNames("partition", stillReassigning, maxListedItems))
 	}
 	if len(stillMovingDirs) > 0 {
-		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", words.Named("partition", stillMovingDirs, maxListedItems))
+		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", words.NounWithNames("partition", stillMovingDirs, maxListedItems))
 	}
 }
 

@@ -90,7 +90,7 @@ func newStorm(t *testing.T, seed uint64) *storm {
 		s.op.Mode = placement.AddBrokers
 		holders -= int32(len(s.op.Brokers))
 	case 2:
-		s.op = placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"a": 1 + int16(random.IntN(4)), "b": 4}}
+		s.op = placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"a": 1 + int16(random.IntN(4)), "b": 4}}
 	case 3:
 		s.op = placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{}}
 		for _, b := range opts.Brokers {
@@ -220,11 +220,11 @@ func (s *storm) plan() {
 		s.t.Fatal(err)
 	}
 	// The rate of a broker that does not answer cannot be distinguished from that of the run, after a restart.
-	for _, id := range s.made.Unread() {
+	for _, id := range s.made.BrokersWithUnknownThrottles() {
 		s.setRates(id, observed.ThrottleRates{})
 	}
 	// A run restores the rate that a broker shows, so the removal has to show first.
-	if len(s.made.Unread()) > 0 {
+	if len(s.made.BrokersWithUnknownThrottles()) > 0 {
 		s.Step(10 * time.Second)
 	}
 	s.standing = s.Throttled()
@@ -306,7 +306,7 @@ func (s *storm) against(p *observed.Partition) string {
 		}) {
 			return "a replica may be in an emptied directory"
 		}
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		if factor := s.op.Factors[p.Topic]; factor > 0 && len(p.Replicas) != int(factor) {
 			return "its factor differs"
 		}

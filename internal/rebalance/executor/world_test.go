@@ -130,8 +130,8 @@ func (w *world) propose(to map[string]lists) *proposal.Proposal {
 	for i := range s.Brokers {
 		capacity, _, _ := s.Brokers[i].Capacity()
 		b := proposal.Broker{ID: s.Brokers[i].ID, Capacity: capacity}
-		if s.Brokers[i].Fenced || s.Brokers[i].Unread != "" {
-			b.Closed = "it is down"
+		if s.Brokers[i].Fenced || s.Brokers[i].DiskReadError != "" {
+			b.WhyNoNewReplicas = "it is down"
 		}
 		p.Brokers = append(p.Brokers, b)
 	}

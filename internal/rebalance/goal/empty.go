@@ -158,7 +158,7 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 	}
 	if logs.stray.count > 0 {
 		// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
-		f.notMet(mayNeedManualFix, "%s still has %s that the metadata does not assign to this broker; wait until Kafka deletes such logs, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogs(c.brokerList.OnlyRunning))
+		f.notMet(mayNeedManualFix, "%s still has %s that the metadata does not assign to this broker; wait until Kafka deletes such logs, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogHint(c.brokerList.OnlyRunning))
 	}
 	if logs.replicas.count > 0 {
 		f.notMet(needsWaitOrNewPlan, "%s still holds %s", location, logs.replicas.describe("replica"))

@@ -7,13 +7,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Factor checks whether one topic has the given replication factor. Unlike Check, it does not ask Kafka: the caller passes
+// CheckReplicationFactor checks whether one topic has the given replication factor. Unlike Check, it does not ask Kafka: the caller passes
 // all partitions, freshly read and sorted by topic and ID.
 //
 // Counting the replicas is not enough, because a broker with stale metadata may still show a new replica whose reassignment was
 // canceled. New replicas are added at the end of the assignment, and a canceled one is outside the ISR. So the last replica has
 // to be in sync. The other replicas need not be, because a dead broker does not keep a topic from getting more replicas.
-func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
+func CheckReplicationFactor(partitions []observed.Partition, topic string, factor int16) Verdict {
 	var f findings
 	checkFactor(&f, partitions, topic, factor)
 	return f.verdict()

@@ -44,12 +44,12 @@ func TestReplicationFactorGoalIsMetOnlyIfTheTopicHasTheRequestedFactor(t *testin
 			w.Create("orders", [][]int32{{0, 1}, {0, 1, 2}}, gb)
 			w.create("orders-old", 1, gb, 0)
 			c.given(w)
-			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
+			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
 			partitions, err := w.Partitions(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.want.compare(t, goal.Factor(partitions, "orders", 3))
+			c.want.compare(t, goal.CheckReplicationFactor(partitions, "orders", 3))
 		})
 	}
 }
@@ -58,7 +58,7 @@ func TestReplicationFactorIsNotConfirmedIfStaleMetadataShowsACanceledReassignmen
 	w := newWorld(t)
 	w.create("orders", 1, 100*gb, 0, 1)
 	g := goal.Goal{
-		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"orders": 3}},
+		Operation: placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"orders": 3}},
 		Steps:     []proposal.Step{{Topic: "orders", From: []int32{0, 1}, To: []int32{0, 1, 2}}},
 	}
 	stick := func(stuck bool) {

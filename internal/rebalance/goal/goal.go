@@ -17,18 +17,18 @@ type Goal struct {
 	// Steps are the partition changes of the approved plan. In the modes Full (balance the cluster) and Relieve (free up full
 	// disks), carrying them out is the goal. A step without a TopicID applies to any topic with its name.
 	Steps []proposal.Step
-	// Unmet are the disks that stay above the usage limit even after the plan. In the mode Relieve, they make the goal fail.
-	Unmet []placement.Unmet
+	// FullDisks are the disks that stay above the usage limit even after the plan. In the mode Relieve, they make the goal fail.
+	FullDisks []placement.UnmetGoal
 	// Cordons are brokers that must get no replicas, in addition to the brokers that Kafka reports as cordoned.
 	Cordons map[int32]bool
-	// Demoted are the brokers that were demoted when the plan was made. They must not take over the leadership of partitions.
-	Demoted []int32
+	// DemotedAtPlanning are the brokers that were demoted when the plan was made. They must not take over the leadership of partitions.
+	DemotedAtPlanning []int32
 	// DemotedNow are the brokers that the annotation sluice.dev/demote lists at the time of the check. They may have been
 	// demoted after the plan was made.
 	DemotedNow map[int32]bool
-	// WithTrafficShare are the promoted brokers to which the plan gives a fair share of the leader traffic. They need not
+	// BrokersWithFairTraffic are the promoted brokers to which the plan gives a fair share of the leader traffic. They need not
 	// also lead a fair share of the partitions, because a few busy partitions can make up that traffic.
-	WithTrafficShare []int32
+	BrokersWithFairTraffic []int32
 	// PossiblyCordoned are brokers that may have been cordoned when the plan was made. A plan cannot reorder the replicas of
 	// a partition on such a broker. Check cannot find all these brokers itself: it reads cordons from the log directories,
 	// which do not always show a cordon that is set in the broker's config file.
@@ -41,8 +41,8 @@ type Goal struct {
 // Of returns the goal of a proposal.
 func Of(p *proposal.Proposal) Goal {
 	return Goal{
-		Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet,
-		Demoted: p.Demoted(), WithTrafficShare: p.WithTrafficShare(), PossiblyCordoned: p.PossiblyCordoned(),
+		Operation: p.Operation, Steps: p.Steps, FullDisks: p.UnmetGoals,
+		DemotedAtPlanning: p.Demoted(), BrokersWithFairTraffic: p.BrokersWithFairTraffic(), PossiblyCordoned: p.PossiblyCordoned(),
 	}
 }
 
@@ -83,15 +83,15 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	case placement.MoveTopics:
 		c.checkSteps(&f, g)
 		c.checkTopicsMoved(&f, g.Operation.Scope)
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		c.checkFactors(&f, g.Operation.Factors)
-	case placement.Relieve:
+	case placement.RelieveDisks:
 		c.checkSteps(&f, g)
-		reportFullDisks(&f, g.Unmet)
+		reportFullDisks(&f, g.FullDisks)
 		c.warnAboutHiddenTopics(&f)
-	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
+	case placement.BalanceLeaders, placement.DemoteBrokers, placement.PromoteBrokers:
 		c.checkLeaders(&f, g)
-	case placement.Assigned: // the user has supplied the target assignments in a file
+	case placement.UserAssignment: // the user has supplied the target assignments in a file
 		c.checkSteps(&f, g)
 	case placement.Full:
 		c.checkSteps(&f, g)
@@ -103,7 +103,7 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	return f.verdict()
 }
 
-func reportFullDisks(f *findings, unmet []placement.Unmet) {
+func reportFullDisks(f *findings, unmet []placement.UnmetGoal) {
 	for _, u := range unmet {
 		f.notMet(needsWaitOrNewPlan, "broker %d: %s", u.Broker, u.Why)
 	}

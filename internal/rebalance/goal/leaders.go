@@ -16,7 +16,7 @@ func (c *cluster) checkLeaders(f *findings, g Goal) {
 	brokers := brokerids.Union(g.Operation.Brokers) // sorted, without duplicates
 	if g.Operation.Mode == placement.DemoteBrokers {
 		for _, id := range brokers {
-			c.checkDemoted(f, id, brokerids.Union(brokers, g.Demoted))
+			c.checkDemoted(f, id, brokerids.Union(brokers, g.DemotedAtPlanning))
 			c.checkNoHiddenLeaders(f, id)
 		}
 		return
@@ -45,7 +45,7 @@ func (c *cluster) checkDemoted(f *findings, id int32, demoted []int32) {
 			onlyDemotedReplicas.add(p.Topic, p.ID)
 		case len(brokerids.Without(p.InSync, demoted)) == 0:
 			onlyDemotedInISR.add(p.Topic, p.ID)
-		case p.Replicas[0] == id && len(brokerids.Both(p.Replicas, cordoned)) > 0:
+		case p.Replicas[0] == id && len(brokerids.Intersection(p.Replicas, cordoned)) > 0:
 			withCordonedReplica.add(p.Topic, p.ID)
 		default:
 			withoutKnownCause.add(p.Topic, p.ID)

@@ -21,7 +21,7 @@ func TestLeaderChangeIsIncompleteIfReplicasAreReorderedButNoLeaderIsElected(t *t
 		w.check(of(placement.DemoteBrokers, id), want{answer: goal.NotMet, why: "leader of 1 partition (orders-0)", settling: true})
 	}
 	w.check(of(placement.PromoteBrokers, 1), want{answer: goal.NotMet, why: "has not been elected", settling: true})
-	balance := of(placement.Leaders)
+	balance := of(placement.BalanceLeaders)
 	balance.Steps = []proposal.Step{{Topic: "orders", From: []int32{0, 1}, To: []int32{1, 0}}}
 	w.check(balance, want{answer: goal.NotMet, why: "the planned leader does not lead", settling: true})
 }

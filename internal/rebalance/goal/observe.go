@@ -53,7 +53,7 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 		return nil, err
 	}
 	// Checking a change of replication factors needs only the partitions, not the brokers' logs.
-	if c.partitions, err = view.Current(); err != nil || g.Operation.Mode == placement.ChangeReplicas {
+	if c.partitions, err = view.FreshPartitions(); err != nil || g.Operation.Mode == placement.ChangeReplicationFactor {
 		return c, err
 	}
 	c.brokerList = view.Registration.WithStopped(c.partitions,

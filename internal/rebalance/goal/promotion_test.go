@@ -126,7 +126,7 @@ func TestDemotingOrPromotingABrokerIgnoresUnrelatedReassignments(t *testing.T) {
 		"a promoted broker gets replicas":  {promote(1), ids{0, 2}, ids{0, 1}, 2, 0, met},
 		"a promoted broker has no replica": {promote(1), ids{0, 2}, ids{0, 3}, 60, 0, met},
 		"a promoted broker needs them":     {promote(1), ids{0, 1}, ids{0, 1, 2}, 60, 60, want{answer: goal.NotMet, why: "leads 9 partitions"}},
-		"the other leaders are balanced":   {placement.Operation{Mode: placement.Leaders}, ids{0, 2}, ids{0, 3}, 2, 2, met},
+		"the other leaders are balanced":   {placement.Operation{Mode: placement.BalanceLeaders}, ids{0, 2}, ids{0, 3}, 2, 2, met},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -205,7 +205,7 @@ func (c *randomPromotion) addTopic(r *rand.Rand, name string, brokers int) {
 			replicas = append(replicas, int32(hosts[j]))
 		}
 		if r.IntN(5) > 0 {
-			replicas = slices.Concat(brokerids.Without(replicas, c.op.Brokers), brokerids.Both(replicas, c.op.Brokers))
+			replicas = slices.Concat(brokerids.Without(replicas, c.op.Brokers), brokerids.Intersection(replicas, c.op.Brokers))
 		}
 		assignments[i] = replicas
 		c.rates[name] = append(c.rates[name], math.Round(rate*math.Exp(1.5*r.NormFloat64())))
@@ -216,7 +216,7 @@ func (c *randomPromotion) addTopic(r *rand.Rand, name string, brokers int) {
 // mayBeBlocked reports whether there is a reason for an obstacle: a cordon, or a promoted broker outside an ISR.
 func (c *randomPromotion) mayBeBlocked() bool {
 	return c.cordoned || slices.ContainsFunc(c.Assigned(), func(p observed.Partition) bool {
-		return !p.Reassigning() && len(brokerids.Both(brokerids.Without(p.Replicas, p.InSync), c.op.Brokers)) > 0
+		return !p.Reassigning() && len(brokerids.Intersection(brokerids.Without(p.Replicas, p.InSync), c.op.Brokers)) > 0
 	})
 }
 

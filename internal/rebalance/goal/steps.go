@@ -66,7 +66,7 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 		return false
 	}
 	op := g.Operation
-	if op.Mode != placement.Assigned && !slices.Equal(p.Replicas, s.From) {
+	if op.Mode != placement.UserAssignment && !slices.Equal(p.Replicas, s.From) {
 		return true
 	}
 	isDemoted := func(id int32) bool {
@@ -74,7 +74,7 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 		return (c.defaultBrokerConfig.Demotes(id) || g.DemotedNow[id]) && !isPromoted
 	}
 	eligible := slices.DeleteFunc(slices.Clone(s.To), isDemoted)
-	return slices.ContainsFunc(brokerids.Without(s.To, g.Demoted), isDemoted) && len(eligible) > 0 && p.Replicas[0] == eligible[0]
+	return slices.ContainsFunc(brokerids.Without(s.To, g.DemotedAtPlanning), isDemoted) && len(eligible) > 0 && p.Replicas[0] == eligible[0]
 }
 
 // reportUnfinishedSteps records one finding for each group of steps that are not known to be done. hidden counts the steps of

@@ -58,7 +58,7 @@ func TestRebalanceSucceedsOnlyIfEveryReassignmentAndElectionIsComplete(t *testin
 			want{answer: goal.Unknown, why: "the log directories of 1 partition (orders-0) are not known", settling: true},
 		},
 	} {
-		for _, mode := range []placement.Mode{placement.Full, placement.Relieve} {
+		for _, mode := range []placement.Mode{placement.Full, placement.RelieveDisks} {
 			t.Run(string(mode)+": "+name, func(t *testing.T) {
 				w := newWorld(t)
 				w.create("orders", 1, gb, 0, 3) // in /a
@@ -90,7 +90,7 @@ func TestFullRebalanceGoalIsMetWithAWarningIfABrokerStaysEmpty(t *testing.T) {
 
 func TestRebalanceFailsOnAFullDiskOnlyIfItWasMeantToFreeSpace(t *testing.T) {
 	w := newWorld(t)
-	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.Relieve}, Unmet: []placement.Unmet{{Broker: 2, Why: "no other disk has room"}}}
+	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.RelieveDisks}, UnmetGoals: []placement.UnmetGoal{{Broker: 2, Why: "no other disk has room"}}}
 	w.check(goal.Of(p), want{answer: goal.NotMet, why: "broker 2: no other disk has room"})
 	p.Operation.Mode = placement.Full
 	w.check(goal.Of(p), want{answer: goal.Met})

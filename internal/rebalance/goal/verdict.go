@@ -41,12 +41,12 @@ const (
 	RecheckInterval = 2 * time.Second
 )
 
-// Watch is a timer that limits how long a caller repeats a check whose verdict is Settling. The zero value is ready for use.
-type Watch struct{ firstCheckAt time.Time }
+// SettleTimer is a timer that limits how long a caller repeats a check whose verdict is Settling. The zero value is ready for use.
+type SettleTimer struct{ firstCheckAt time.Time }
 
-// Final reports whether the caller has to accept a verdict, because it is not Settling or SettleTimeout has passed. If Final
+// IsFinal reports whether the caller has to accept a verdict, because it is not Settling or SettleTimeout has passed. If IsFinal
 // returns false, check again after RecheckInterval.
-func (w *Watch) Final(v Verdict, now time.Time) bool {
+func (w *SettleTimer) IsFinal(v Verdict, now time.Time) bool {
 	if w.firstCheckAt.IsZero() {
 		w.firstCheckAt = now
 	}

@@ -51,7 +51,7 @@ func TestFailureMessageBeginsWithProblemsThatNeedAManualFix(t *testing.T) {
 
 func TestVerificationIsRetriedForALimitedTimeIfTheResultMayChange(t *testing.T) {
 	settling, lasting, met := goal.Verdict{Answer: goal.Unknown, Settling: true}, goal.Verdict{Answer: goal.NotMet}, goal.Verdict{Answer: goal.Met}
-	var watch goal.Watch
+	var watch goal.SettleTimer
 	now := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	for _, c := range []struct {
 		name    string
@@ -68,7 +68,7 @@ func TestVerificationIsRetriedForALimitedTimeIfTheResultMayChange(t *testing.T) 
 		{"a wait after a success", time.Hour, settling, false},
 	} {
 		now = now.Add(c.after)
-		if final := watch.Final(c.verdict, now); final != c.final {
+		if final := watch.IsFinal(c.verdict, now); final != c.final {
 			t.Errorf("%s: final is %v", c.name, final)
 		}
 	}

@@ -22,7 +22,7 @@ func Demoted(k *apiv1.Kafka) (map[int32]bool, error) {
 
 // ParseDemoted parses the value of sluice.dev/demote: broker IDs and ranges of IDs, in the same syntax as sluice.dev/cordon.
 func ParseDemoted(text string) (map[int32]bool, error) {
-	ids, err := nodepool.ParseCordon(text)
+	ids, err := nodepool.ParseBrokerList(text)
 	if err != nil {
 		return nil, err
 	}

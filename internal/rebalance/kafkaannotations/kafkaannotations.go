@@ -97,15 +97,15 @@ func parseRequest(text string) (placement.Operation, error) {
 	case request == "full":
 		return placement.Operation{Mode: placement.Full}, nil
 	case request == "leaders":
-		return placement.Operation{Mode: placement.Leaders}, nil
+		return placement.Operation{Mode: placement.BalanceLeaders}, nil
 	case request == "relieve":
-		return placement.Operation{Mode: placement.Relieve}, nil
+		return placement.Operation{Mode: placement.RelieveDisks}, nil
 	case mode == "relieve" && hasLimit:
-		diskLimit, err := placement.ParseShare(limit)
+		diskLimit, err := placement.ParsePercent(limit)
 		if err != nil {
 			return placement.Operation{}, err
 		}
-		return placement.Operation{Mode: placement.Relieve, DiskLimit: diskLimit}, nil
+		return placement.Operation{Mode: placement.RelieveDisks, DiskLimit: diskLimit}, nil
 	}
 	return placement.Operation{}, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
 }

@@ -13,7 +13,7 @@ import (
 func TestEachAnnotationIsParsedOrReportedAsAProblem(t *testing.T) {
 	const request, approve, throttle, pause = apiv1.AnnotationRebalanceRequest, apiv1.AnnotationRebalanceApprove,
 		apiv1.AnnotationReplicationThrottle, apiv1.AnnotationPauseRebalance
-	full, relief := placement.Operation{Mode: placement.Full}, placement.Operation{Mode: placement.Relieve, DiskLimit: 0.7}
+	full, relief := placement.Operation{Mode: placement.Full}, placement.Operation{Mode: placement.RelieveDisks, DiskLimit: 0.7}
 	for _, test := range []struct {
 		name, text string
 		want       Values
@@ -22,7 +22,7 @@ func TestEachAnnotationIsParsedOrReportedAsAProblem(t *testing.T) {
 		{request, "", Values{}, ""},
 		{request, "full", Values{Request: "full", Operation: full}, ""},
 		{request, "full@12:30", Values{Request: "full@12:30", Operation: full}, ""},
-		{request, "relieve", Values{Request: "relieve", Operation: placement.Operation{Mode: placement.Relieve}}, ""},
+		{request, "relieve", Values{Request: "relieve", Operation: placement.Operation{Mode: placement.RelieveDisks}}, ""},
 		{request, "relieve:70%@2", Values{Request: "relieve:70%@2", Operation: relief}, ""},
 		{request, "relieve:70", Values{Request: "relieve:70"}, "not a percentage"},
 		{request, "full:70%", Values{Request: "full:70%"}, "write full, leaders, relieve or relieve:70%"},

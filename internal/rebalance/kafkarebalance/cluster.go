@@ -19,29 +19,29 @@ func InputOf(r *apiv1.KafkaRebalance, policy moves.Policy, strimziIsInstalled bo
 	}
 	switch name := KafkaOf(r); {
 	case name == "":
-		in.Missing = fmt.Sprintf("metadata.labels: %s is missing; set it to the name of a Kafka", apiv1.LabelCluster)
+		in.KafkaProblem = fmt.Sprintf("metadata.labels: %s is missing; set it to the name of a Kafka", apiv1.LabelCluster)
 	case policy.Kafka == nil:
-		in.Missing = fmt.Sprintf("there is no Kafka %s in this namespace; create it, or correct the label %s", name, apiv1.LabelCluster)
+		in.KafkaProblem = fmt.Sprintf("there is no Kafka %s in this namespace; create it, or correct the label %s", name, apiv1.LabelCluster)
 	case blocker.Cause == moves.NotEnabled:
-		in.Missing = blocker.Message
+		in.KafkaProblem = blocker.Message
 	}
 	switch {
 	case len(policy.PodSets) > 0: // StrimziPodSets show that Strimzi runs the cluster
-		in.Cluster = Foreign
-	case in.Missing == "":
+		in.Ownership = RunByOtherOperator
+	case in.KafkaProblem == "":
 		in.ClusterPaused = blocker.Blocks()
 	case hasFinalizer(r) && policy.Kafka != nil: // Sluice began this rebalance, but is not enabled for the Kafka any more
-		in.Cluster = TakenBack
+		in.Ownership = SluiceDisabledAfterStart
 	case !hasFinalizer(r) && strimziIsInstalled: // Strimzi reports the missing Kafka
-		in.Cluster = Foreign
+		in.Ownership = RunByOtherOperator
 	default:
-		in.Cluster = Missing
+		in.Ownership = KafkaMissingOrNotEnabled
 	}
 	return in
 }
 
-// Holder returns the identity under which a KafkaRebalance takes its cluster's lock for moving replicas.
-func Holder(r *apiv1.KafkaRebalance) moves.Holder {
+// LockHolder returns the identity under which a KafkaRebalance takes its cluster's lock for moving replicas.
+func LockHolder(r *apiv1.KafkaRebalance) moves.Holder {
 	return moves.Holder{Mover: moves.KafkaRebalance, Name: "KafkaRebalance " + r.Namespace + "/" + r.Name}
 }
 
@@ -50,12 +50,12 @@ func Holder(r *apiv1.KafkaRebalance) moves.Holder {
 // operator, the other KafkaRebalance may not have taken the lock again yet.
 func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
 	// Whether two rebalances may run at the same time depends on their kinds: one that only changes leaders is a kind of its own.
-	ownHolder := Holder(r).InMode(PlannedMode(r))
+	ownHolder := LockHolder(r).InMode(PlannedMode(r))
 	for _, other := range all {
-		if other.Name == r.Name || other.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: other}).Verb == Leave {
+		if other.Name == r.Name || other.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: other}).Verb == LeaveAlone {
 			continue
 		}
-		otherHolder := Holder(other)
+		otherHolder := LockHolder(other)
 		if !hasSpecChanged(other) { // after an edit, the spec no longer shows the mode of the running plan
 			otherHolder = otherHolder.InMode(PlannedMode(other))
 		}

@@ -36,7 +36,7 @@ func WaitReason(err error) string {
 	case "":
 		return ""
 	// Cruise Control cannot answer yet: it lacks load samples, does not know a broker, or has lost a request that is sent again.
-	case cruisecontrol.ErrNotReady, cruisecontrol.ErrUnknownBroker, cruisecontrol.ErrForgotten:
+	case cruisecontrol.ErrNotReady, cruisecontrol.ErrUnknownBroker, cruisecontrol.ErrUnknownTask:
 		return ReasonCruiseControlNotReady
 	case cruisecontrol.ErrBusy, cruisecontrol.ErrTooManyRequests, cruisecontrol.ErrPending:
 		return ReasonCruiseControlBusy
@@ -133,7 +133,7 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	}
 	report := markProposalReady(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
 	load, err := json.Marshal(expectedLoad(p, result.Brokers))
-	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), KeyPercent: "0"}, Empty: empty}, err
+	return Offer{Proposal: p, Report: report, ConfigMapData: map[string]string{keyLoad: string(load), KeyPercent: "0"}, Empty: empty}, err
 }
 
 // expectedLoad returns the content of brokerLoad.json, with the keys that Strimzi uses: the load of each broker before and

@@ -16,7 +16,7 @@ func TestFluxDerivesTheRightHealthFromEachRebalanceState(t *testing.T) {
 		{apiv1.RebalancePendingProposal, "", gitops.Progressing},
 		{apiv1.RebalanceProposalReady, "", gitops.Progressing},
 		{apiv1.RebalanceRebalancing, "", gitops.Progressing},
-		{apiv1.RebalanceRebalancing, ReasonRecordUnreadable, gitops.Failed},
+		{apiv1.RebalanceRebalancing, ReasonProposalUnreadable, gitops.Failed},
 		{apiv1.RebalanceNotReady, ReasonClusterMissing, gitops.Progressing},
 		{apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, gitops.Failed},
 		{apiv1.RebalanceNotReady, ReasonExecutionFailed, gitops.Failed},

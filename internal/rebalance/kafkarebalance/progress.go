@@ -33,8 +33,8 @@ const (
 	KeyState   = "executorState.json"
 )
 
-// Moving returns the status report and the ConfigMap's data for a rebalance that is moving replicas.
-func Moving(p executor.Progress) (Report, map[string]string) {
+// ProgressReport returns the status report and the ConfigMap's data for a rebalance that is moving replicas.
+func ProgressReport(p executor.Progress) (Report, map[string]string) {
 	statusProgress := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
 	message := fmt.Sprintf("%s of %s copied, %d of %s done",
 		statusProgress.Moved, words.Size(p.Bytes), p.Finished, words.Count(p.Partitions, "partition"))
@@ -56,12 +56,12 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 	}
 	if len(p.Waits) > 0 {
 		statusProgress.WaitingFor = sortStalledFirst(p.Waits)[0].Message
-		message += "; waiting: " + Waits(p)
+		message += "; waiting: " + DescribeWaits(p)
 	}
 	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: statusProgress}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if p.Stalled > 0 {
-		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has made no progress for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
+		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has made no progress for two minutes: %s", words.Count(p.Stalled, "replica"), DescribeWaits(p)))
 	}
 	return report, data
 }
@@ -74,8 +74,8 @@ func sortStalledFirst(waits []executor.Wait) []executor.Wait {
 	return append(slices.DeleteFunc(slices.Clone(waits), isNotStalled), slices.DeleteFunc(slices.Clone(waits), isStalled)...)
 }
 
-// Waits returns a message with the first few reasons why partitions are waiting.
-func Waits(p executor.Progress) string {
+// DescribeWaits returns a message with the first few reasons why partitions are waiting.
+func DescribeWaits(p executor.Progress) string {
 	const maxListedWaits = 3
 	var texts []string
 	for _, w := range sortStalledFirst(p.Waits) {
@@ -133,43 +133,43 @@ func VerifyingMessage(v goal.Verdict) string { return fmt.Sprintf("%v (%s)", Err
 // hundredPercent is status.progress.moved of a KafkaRebalance that is Ready. No other state shows 100%.
 const hundredPercent = "100%"
 
-// Outcome returns the report and the ConfigMap's data for a KafkaRebalance whose proposal has run to its end or has failed.
-// For a rebalance that was stopped, see Decision.Halted.
-func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
-	report, data := ReportOf(result, refreshHint(r))
+// ReportAfterExecution returns the report and the ConfigMap's data for a KafkaRebalance whose proposal has run to its end or has failed.
+// For a rebalance that was stopped, see Decision.ReportAfterStop.
+func ReportAfterExecution(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
+	report, data := ReportForResult(result, refreshHint(r))
 	if result.State == moves.Failed && ParseSession(r.Status.SessionID).CruiseControl.URL != "" {
 		report.Reason = ReasonCruiseControlFailed
 	}
 	return report, data
 }
 
-// ReportOf translates the result of executing a proposal into a state and a message. It needs no KafkaRebalance resource. The
+// ReportForResult translates the result of executing a proposal into a state and a message. It needs no KafkaRebalance resource. The
 // message of a failure ends with retryHint, which tells the user how to try again.
-func ReportOf(result moves.Result, retryHint string) (report Report, data map[string]string) {
+func ReportForResult(result moves.Result, retryHint string) (report Report, data map[string]string) {
 	p := result.Progress
 	verdict := result.Verdict
 	switch {
 	case result.State == moves.Failed:
-		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report, data = FinalReport(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonExecutionFailed
 		report.Message += retryHint
 	case result.State == moves.Replanning && p.OutOfDate:
-		report, data = Ended(p, apiv1.RebalancePendingProposal)
+		report, data = FinalReport(p, apiv1.RebalancePendingProposal)
 		report.Reason = ReasonOutOfDate
 		report.Message = "a new proposal is being made, because too much of the last one no longer applies: " + report.Message
 	case result.State == moves.Succeeded:
-		report, data = Ended(p, apiv1.RebalanceReady)
+		report, data = FinalReport(p, apiv1.RebalanceReady)
 	case result.State == moves.Replanning:
-		report, data = Ended(p, apiv1.RebalancePendingProposal)
+		report, data = FinalReport(p, apiv1.RebalancePendingProposal)
 		report.Reason = ReasonGoalNotMet
 		report.Message = "a new proposal is being made for what is left: " + verdict.Why + describeSkipped(p)
 	case verdict.Answer == goal.NotMet:
-		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report, data = FinalReport(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalNotMet
 		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or another tool is reassigning or creating partitions%s",
 			result.Plans, verdict.Why, describeSkipped(p), retryHint)
 	default:
-		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report, data = FinalReport(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalUnknown
 		report.Message = "the moves have ended, but their result is not known: " + verdict.Why + retryHint
 	}
@@ -191,9 +191,9 @@ func annotateCommand(r *apiv1.KafkaRebalance, action string) string {
 	return words.Kubectl("annotate", "kafkarebalance", []string{r.Name}, r.Namespace, apiv1.AnnotationRebalance+"="+action, "--overwrite")
 }
 
-// Ended returns the report and the ConfigMap's data for a proposal whose execution has ended. The caller may pass the state
+// FinalReport returns the report and the ConfigMap's data for a proposal whose execution has ended. The caller may pass the state
 // Ready only if the goal is met.
-func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]string) {
+func FinalReport(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]string) {
 	message := cmp.Or(p.Note, fmt.Sprintf("%d of %s moved as proposed", p.Finished, words.Count(p.Partitions, "partition")))
 	report := Report{State: state, Message: message + describeSkipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
@@ -204,15 +204,15 @@ func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]
 	return report, map[string]string{KeyPercent: "100", KeyMinutes: "0"}
 }
 
-// Halted returns the report and the ConfigMap's data after the controller has stopped a running rebalance, as a Decision with
+// ReportAfterStop returns the report and the ConfigMap's data after the controller has stopped a running rebalance, as a Decision with
 // the verb Halt tells it to.
-func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
-	report, data := Ended(result.Progress, d.Next)
+func (d Decision) ReportAfterStop(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
+	report, data := FinalReport(result.Progress, d.NextState)
 	if result.State == moves.Abandoned { // Kafka or Cruise Control did not answer, so the progress is not known
-		report.Progress = Waiting(r, "") // keeps only the last known percentage
+		report.Progress = ProgressWhileWaiting(r, "") // keeps only the last known percentage
 		data = nil
 	}
-	switch d.Next {
+	switch d.NextState {
 	case "": // no next state: the KafkaRebalance is being deleted, or Sluice no longer runs its cluster
 		report.Message = cmp.Or(result.Progress.Note, "No reassignment is in flight any more, and the throttles are restored")
 	case apiv1.RebalancePendingProposal:
@@ -259,8 +259,8 @@ func formatExecutorState(p executor.Progress) string {
 	return string(text)
 }
 
-// Data returns the data to write to the ConfigMap: newData, plus the brokerLoad.json of oldData if newData has none.
-func Data(oldData, newData map[string]string) map[string]string {
+// MergeProgressData returns the data to write to the ConfigMap: newData, plus the brokerLoad.json of oldData if newData has none.
+func MergeProgressData(oldData, newData map[string]string) map[string]string {
 	merged := maps.Clone(newData)
 	if load, isSet := oldData[keyLoad]; isSet && merged[keyLoad] == "" {
 		merged[keyLoad] = load

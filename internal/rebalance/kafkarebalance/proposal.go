@@ -27,8 +27,8 @@ import (
 type Offer struct {
 	Proposal *proposal.Proposal
 	Report   Report
-	// Data is the content of the ConfigMap with the details of the KafkaRebalance.
-	Data map[string]string
+	// ConfigMapData is the content of the ConfigMap with the details of the KafkaRebalance.
+	ConfigMapData map[string]string
 	// Empty reports that the proposal moves nothing. That does not mean that its goal is met.
 	Empty bool
 }
@@ -44,7 +44,7 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	}
 	data, err := brokerLoadData(p)
 	return Offer{Proposal: p, Report: markProposalReady(r, report, estimatedDuration(p, r.Spec.ReplicationThrottle)),
-		Data: data, Empty: len(p.Steps) == 0}, err
+		ConfigMapData: data, Empty: len(p.Steps) == 0}, err
 }
 
 // Summary says what a proposal of the builtin engine copies, and warns of its drawbacks and of the parts of the request that
@@ -54,7 +54,7 @@ func Summary(p *proposal.Proposal, throttle int64) Report {
 	obstacles := Obstacles(p)
 	report.Warn(reasonProposalIncomplete, obstacles...)
 	drawbacks := p.Warnings()
-	if leftovers := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !leftovers.None() {
+	if leftovers := executor.FindLeftoverThrottles(&proposal.Snapshot{Throttles: p.Throttles}); !leftovers.None() {
 		drawbacks = append(drawbacks,
 			fmt.Sprintf("Another rebalance has set throttles that this one will not remove: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &leftovers))
 	}
@@ -79,7 +79,7 @@ func movesReplicas(s proposal.Step) bool {
 func Announcement(p *proposal.Proposal, wantsTraffic bool) string {
 	sentences := p.Warnings()
 	if wantsTraffic && p.Traffic == nil {
-		sentences = append(sentences, WithoutTraffic)
+		sentences = append(sentences, MessagePlannedWithoutTraffic)
 	}
 	return strings.Join(append(sentences, describeCopies(p)), " ") + trafficSummary(p)
 }
@@ -110,8 +110,8 @@ func (r Report) Replanned() Report {
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
 	o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r))
 	if o.Report.State == apiv1.RebalanceReady {
-		o.Data[KeyPercent] = "100"
-		o.Data[KeyMinutes] = "0"
+		o.ConfigMapData[KeyPercent] = "100"
+		o.ConfigMapData[KeyMinutes] = "0"
 	}
 	return o
 }
@@ -144,7 +144,7 @@ func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, is
 // explainUnmetGoal says which part of the goal is not met, and why the proposal can do nothing about that.
 func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
 	causes := describeLeftOutPartitions(p)
-	if p.Operation.Mode != placement.Relieve { // in the mode Relieve, v.Why already names the full disks
+	if p.Operation.Mode != placement.RelieveDisks { // in the mode Relieve, v.Why already names the full disks
 		causes = append(causes, describeUnmetBrokers(p)...)
 	}
 	switch {
@@ -190,11 +190,11 @@ func describeLeftOutPartitions(p *proposal.Proposal) []string {
 // describeUnmetBrokers says for which brokers a proposal does not reach its goal, with an example.
 func describeUnmetBrokers(p *proposal.Proposal) (texts []string) {
 	brokers := map[int32]bool{} // a broker has an entry for each of its full disks
-	for _, u := range p.Unmet {
+	for _, u := range p.UnmetGoals {
 		brokers[u.Broker] = true
 	}
 	if n := len(brokers); n > 0 {
-		texts = append(texts, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
+		texts = append(texts, fmt.Sprintf("broker %d: %s", p.UnmetGoals[0].Broker, p.UnmetGoals[0].Why))
 		if n > 1 {
 			texts = append(texts, "the goal is not reached for "+words.Count(n-1, "more broker"))
 		}

@@ -19,10 +19,10 @@ import (
 type Session struct {
 	// Kafka is the name of the Kafka whose replicas the proposal moves.
 	Kafka string
-	// Request is the hash of the spec for which the proposal was made. See Digest.
-	Request string
-	// Plan locates the stored proposal. Its Count is zero if no proposal is stored.
-	Plan Plan
+	// SpecHash is the hash of the spec for which the proposal was made. See Digest.
+	SpecHash string
+	// PlanLocation locates the stored proposal. Its Count is zero if no proposal is stored.
+	PlanLocation PlanLocation
 	// CruiseControl is the address of the Cruise Control that made the proposal, or zero if Sluice made it. The same Cruise
 	// Control executes the proposal, even if the settings of the Kafka change in between.
 	CruiseControl cruisecontrol.Location
@@ -31,7 +31,7 @@ type Session struct {
 // String encodes the session for status.sessionId as "<kafka>/<spec hash>/<first>+<count>/<proposal hash>", followed by the
 // URL and the Secret of Cruise Control, if any. ParseSession decodes it.
 func (s Session) String() string {
-	return strings.TrimSpace(fmt.Sprintf("%s/%s/%s %s %s", s.Kafka, s.Request, s.Plan, s.CruiseControl.URL, s.CruiseControl.Secret))
+	return strings.TrimSpace(fmt.Sprintf("%s/%s/%s %s %s", s.Kafka, s.SpecHash, s.PlanLocation, s.CruiseControl.URL, s.CruiseControl.Secret))
 }
 
 var sessionIDRegexp = regexp.MustCompile(`^([a-z0-9.-]+)/([0-9a-f]{16})/` + planPattern)
@@ -44,7 +44,7 @@ func ParseSession(text string) Session {
 	if m == nil {
 		return Session{}
 	}
-	return Session{Kafka: m[1], Request: m[2], Plan: planFromMatch(m), CruiseControl: cruisecontrol.Location{URL: url, Secret: secret}}
+	return Session{Kafka: m[1], SpecHash: m[2], PlanLocation: planFromMatch(m), CruiseControl: cruisecontrol.Location{URL: url, Secret: secret}}
 }
 
 // KafkaOf returns the name of the Kafka that a KafkaRebalance applies to. That is normally the value of its label
@@ -57,44 +57,48 @@ func KafkaOf(r *apiv1.KafkaRebalance) string {
 	return r.Labels[apiv1.LabelCluster]
 }
 
-// Plan identifies a stored proposal by its ConfigMaps and its hash. It does not contain the proposal.
-type Plan struct {
-	// First and Count select the ConfigMaps that hold the proposal. They are numbered from First to First+Count-1.
-	First, Count int
+// PlanLocation identifies a stored proposal by its ConfigMaps and its hash. It does not contain the proposal.
+type PlanLocation struct {
+	// First and ConfigMapCount select the ConfigMaps that hold the proposal. They are numbered from First to First+ConfigMapCount-1.
+	First, ConfigMapCount int
 	// Hash of the stored bytes.
 	Hash string
 }
 
-// String encodes the location. ParsePlan decodes it.
-func (p Plan) String() string { return fmt.Sprintf("%d+%d/%s", p.First, p.Count, p.Hash) }
+// String encodes the location. ParsePlanLocation decodes it.
+func (p PlanLocation) String() string {
+	return fmt.Sprintf("%d+%d/%s", p.First, p.ConfigMapCount, p.Hash)
+}
 
 const planPattern = `([0-9]{1,9})\+([0-9]{1,2})/([0-9a-f]{64})?$`
 
 var planRegexp = regexp.MustCompile("^" + planPattern)
 
-// ParsePlan returns the zero value for an invalid string.
-func ParsePlan(text string) Plan { return planFromMatch(planRegexp.FindStringSubmatch(text)) }
+// ParsePlanLocation returns the zero value for an invalid string.
+func ParsePlanLocation(text string) PlanLocation {
+	return planFromMatch(planRegexp.FindStringSubmatch(text))
+}
 
 // planFromMatch builds a Plan from the last three groups of a regular expression match, which are those of planPattern.
-func planFromMatch(m []string) Plan {
+func planFromMatch(m []string) PlanLocation {
 	if m == nil {
-		return Plan{}
+		return PlanLocation{}
 	}
 	m = m[len(m)-3:]
 	first, _ := strconv.Atoi(m[0]) // the pattern allows only a few digits, so this cannot fail
 	count, _ := strconv.Atoi(m[1])
-	return Plan{First: first, Count: count, Hash: m[2]}
+	return PlanLocation{First: first, ConfigMapCount: count, Hash: m[2]}
 }
 
 // Next returns where to store the next proposal: in the ConfigMaps that follow those of p. Count and Hash are not set.
-func (p Plan) Next() Plan { return Plan{First: p.First + p.Count} }
+func (p PlanLocation) Next() PlanLocation { return PlanLocation{First: p.First + p.ConfigMapCount} }
 
 // ID returns the ID by which users approve the proposal. It depends on the hash of the stored bytes, which include the time
 // when the cluster was observed. So an approval never applies to another proposal.
-func (p Plan) ID() string {
+func (p PlanLocation) ID() string {
 	sum := sha256.Sum256([]byte(p.String()))
 	return fmt.Sprintf("p-%x", sum[:8])
 }
 
-// IsPlan reports whether text has the format that Plan.String writes.
-func IsPlan(text string) bool { return planRegexp.MatchString(text) }
+// IsPlanLocation reports whether text has the format that Plan.String writes.
+func IsPlanLocation(text string) bool { return planRegexp.MatchString(text) }

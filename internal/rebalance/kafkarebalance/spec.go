@@ -28,11 +28,11 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 		return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
 	}
 	if leadersOnly {
-		op.Mode = placement.Leaders
+		op.Mode = placement.BalanceLeaders
 	}
 	// sluice.dev/balance says how uneven the disk usage may stay: its standard deviation as a percentage of the mean, such as "4%".
 	if text, isSet := r.Annotations[apiv1.AnnotationBalance]; isSet {
-		if op.Deviation, err = placement.ParseShare(text); err != nil {
+		if op.TargetDiskDeviation, err = placement.ParsePercent(text); err != nil {
 			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
 		}
 	}
@@ -51,8 +51,8 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 		}
 		// With sluice.dev/relieve, such as "85%", the rebalance only brings the fullest disks below that usage.
 		if text, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet {
-			op.Mode = placement.Relieve
-			if op.DiskLimit, err = placement.ParseShare(text); err != nil {
+			op.Mode = placement.RelieveDisks
+			if op.DiskLimit, err = placement.ParsePercent(text); err != nil {
 				return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationRelieve, err)
 			}
 		}
@@ -170,10 +170,10 @@ func logDirsOfVolumes(volumes []apiv1.BrokerVolumes) (map[int32][]string, error)
 	return out, nil
 }
 
-// EmptiedDirs returns the log directories, by broker, that a KafkaRebalance is emptying at the moment. It returns nil before
+// DirsBeingEmptied returns the log directories, by broker, that a KafkaRebalance is emptying at the moment. It returns nil before
 // the rebalance has begun and after it has ended, so merely creating a KafkaRebalance does not keep new replicas off a
 // directory.
-func EmptiedDirs(r *apiv1.KafkaRebalance) map[int32][]string {
+func DirsBeingEmptied(r *apiv1.KafkaRebalance) map[int32][]string {
 	if specMode(r) != apiv1.ModeRemoveDisks || r.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: r}).Verb != Move {
 		return nil
 	}

@@ -20,14 +20,14 @@ import (
 func Decide(in Input) Decision {
 	r := in.Rebalance
 	switch {
-	case in.Cluster != Ours:
+	case in.Ownership != RunBySluice:
 		return decideForUnmanagedCluster(in)
 	case r.State() == apiv1.RebalanceRebalancing && (hasFinalizer(r) || r.DeletionTimestamp == nil):
 		return unlessClusterPaused(in, decideWhileMoving(r))
 	case hasFinalizer(r):
-		return Decision{Verb: Release, Next: r.State()}
+		return Decision{Verb: RemoveFinalizer, NextState: r.State()}
 	case r.DeletionTimestamp != nil || r.IsTemplate():
-		return Decision{Verb: Leave, Why: "it is a template or being deleted"}
+		return Decision{Verb: LeaveAlone, Why: "it is a template or being deleted"}
 	case apiv1.Paused(r):
 		return decideWhilePaused(r)
 	}
@@ -37,14 +37,14 @@ func Decide(in Input) Decision {
 // Decision is what to do next.
 type Decision struct {
 	Verb Verb
-	// Next is the state to enter afterward. It is empty if there is no such state, as for a resource that is being deleted.
-	Next apiv1.RebalanceState
-	// RemovesAction tells the controller to remove the annotation strimzi.io/rebalance, because it has been processed.
-	RemovesAction bool
-	// Rejected says why the action in strimzi.io/rebalance has no effect in the current state; empty if it is accepted.
-	Rejected string
-	// PausedBy is the warning for an approved proposal that does not start because its Kafka is paused.
-	PausedBy string
+	// NextState is the state to enter afterward. It is empty if there is no such state, as for a resource that is being deleted.
+	NextState apiv1.RebalanceState
+	// RemovesRebalanceAnnotation tells the controller to remove the annotation strimzi.io/rebalance, because it has been processed.
+	RemovesRebalanceAnnotation bool
+	// AnnotationWarning says why the action in strimzi.io/rebalance has no effect in the current state; empty if it is accepted.
+	AnnotationWarning string
+	// PauseWarning is the warning for an approved proposal that does not start because its Kafka is paused.
+	PauseWarning string
 	// Reason is the CamelCase reason for the condition of the next state. It may be empty.
 	Reason string
 	// Why explains the decision, for the status and the log.
@@ -56,26 +56,26 @@ type Verb string
 
 // Values of Verb.
 const (
-	// Leave means to leave the KafkaRebalance alone, and to write nothing.
-	Leave Verb = "Leave"
-	// Enter writes the state Decision.Next. That may be the current state, if the KafkaRebalance has to wait.
-	Enter Verb = "Enter"
+	// LeaveAlone means to leave the KafkaRebalance alone, and to write nothing.
+	LeaveAlone Verb = "Leave"
+	// EnterState writes the state Decision.NextState. That may be the current state, if the KafkaRebalance has to wait.
+	EnterState Verb = "Enter"
 	// Propose makes and stores a proposal.
 	Propose Verb = "Propose"
 	// Move executes the proposal.
 	Move Verb = "Move"
-	// Halt stops the execution, then enters the next state.
-	Halt Verb = "Halt"
-	// Release removes the finalizer without stopping or checking anything in Kafka.
-	Release Verb = "Release"
+	// StopMoves stops the execution, then enters the next state.
+	StopMoves Verb = "Halt"
+	// RemoveFinalizer removes the finalizer without stopping or checking anything in Kafka.
+	RemoveFinalizer Verb = "Release"
 )
 
 // Input is a KafkaRebalance, together with what Decide needs to know about its Kafka.
 type Input struct {
 	Rebalance *apiv1.KafkaRebalance
-	Cluster   Cluster
-	// Missing tells the user why Sluice cannot use the Kafka, for example because it does not exist.
-	Missing string
+	Ownership ClusterOwnership
+	// KafkaProblem tells the user why Sluice cannot use the Kafka, for example because it does not exist.
+	KafkaProblem string
 	// ClusterPaused reports that the reconciliation of the Kafka is paused.
 	ClusterPaused bool
 	// CruiseControl is the address of the Cruise Control that the Kafka selects. It is zero if the Kafka uses the builtin
@@ -83,21 +83,21 @@ type Input struct {
 	CruiseControl cruisecontrol.Location
 }
 
-// Cluster says who runs the cluster of a KafkaRebalance.
-type Cluster int
+// ClusterOwnership says who runs the cluster of a KafkaRebalance.
+type ClusterOwnership int
 
 // Values of Cluster.
 const (
-	// Ours: Sluice runs the cluster.
-	Ours Cluster = iota
-	// Foreign: another operator runs the cluster, and also handles the KafkaRebalance.
-	Foreign
-	// Missing: the Kafka does not exist, is being deleted or does not have Sluice enabled, and no other operator is there to
+	// RunBySluice: Sluice runs the cluster.
+	RunBySluice ClusterOwnership = iota
+	// RunByOtherOperator: another operator runs the cluster, and also handles the KafkaRebalance.
+	RunByOtherOperator
+	// KafkaMissingOrNotEnabled: the Kafka does not exist, is being deleted or does not have Sluice enabled, and no other operator is there to
 	// report that.
-	Missing
-	// TakenBack: Sluice has started the rebalance, but the user has since disabled Sluice for the cluster. No other operator
+	KafkaMissingOrNotEnabled
+	// SluiceDisabledAfterStart: Sluice has started the rebalance, but the user has since disabled Sluice for the cluster. No other operator
 	// runs the cluster yet.
-	TakenBack
+	SluiceDisabledAfterStart
 )
 
 // Reasons of a state.
@@ -108,25 +108,25 @@ const (
 	ReasonOutOfDate = "ProposalOutOfDate"
 	// ReasonProposalLost: the stored proposal is missing or was changed.
 	ReasonProposalLost = "ProposalLost"
-	// ReasonRecordUnreadable: the stored proposal is unchanged, but this version of Sluice cannot read it.
-	ReasonRecordUnreadable = "RecordUnreadable"
+	// ReasonProposalUnreadable: the stored proposal is unchanged, but this version of Sluice cannot read it.
+	ReasonProposalUnreadable = "RecordUnreadable"
 )
 
 func decideForUnmanagedCluster(in Input) Decision {
 	r := in.Rebalance
 	switch {
-	case in.Cluster == TakenBack && r.State() == apiv1.RebalanceRebalancing:
-		return Decision{Verb: Halt, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Missing && hasFinalizer(r) && r.State() == apiv1.RebalanceRebalancing && decideWhileMoving(r).Verb == Move:
+	case in.Ownership == SluiceDisabledAfterStart && r.State() == apiv1.RebalanceRebalancing:
+		return Decision{Verb: StopMoves, Why: "Sluice no longer runs its cluster"}
+	case in.Ownership == KafkaMissingOrNotEnabled && hasFinalizer(r) && r.State() == apiv1.RebalanceRebalancing && decideWhileMoving(r).Verb == Move:
 		// Keep the state and the finalizer. If the Kafka is recreated from its old disks, it still has this rebalance's
 		// reassignments and replication throttles.
-		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
+		return Decision{Verb: EnterState, NextState: apiv1.RebalanceRebalancing, Why: in.KafkaProblem}
 	case hasFinalizer(r):
-		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || remainsInFinalState(r):
-		return Decision{Verb: Leave, Why: "Sluice does not run its cluster"}
+		return Decision{Verb: RemoveFinalizer, Why: "Sluice no longer runs its cluster"}
+	case in.Ownership == RunByOtherOperator || r.DeletionTimestamp != nil || r.IsTemplate() || remainsInFinalState(r):
+		return Decision{Verb: LeaveAlone, Why: "Sluice does not run its cluster"}
 	}
-	return Decision{Verb: Enter, Next: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.Missing}
+	return Decision{Verb: EnterState, NextState: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.KafkaProblem}
 }
 
 // decideWhileMoving decides for a KafkaRebalance that may have replicas in flight.
@@ -134,21 +134,21 @@ func decideWhileMoving(r *apiv1.KafkaRebalance) Decision {
 	action := r.Annotations[apiv1.AnnotationRebalance]
 	switch {
 	case r.DeletionTimestamp != nil:
-		return Decision{Verb: Halt, Why: "it is being deleted"}
+		return Decision{Verb: StopMoves, Why: "it is being deleted"}
 	case r.IsTemplate():
-		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, Why: "it has become a template"}
+		return Decision{Verb: StopMoves, NextState: apiv1.RebalanceStopped, Why: "it has become a template"}
 	case action == apiv1.RebalanceStop:
-		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, RemovesAction: true, Why: "it was stopped"}
+		return Decision{Verb: StopMoves, NextState: apiv1.RebalanceStopped, RemovesRebalanceAnnotation: true, Why: "it was stopped"}
 	case apiv1.Paused(r):
-		return Decision{Verb: Halt, Next: apiv1.RebalancePaused, Why: "it is paused"}
+		return Decision{Verb: StopMoves, NextState: apiv1.RebalancePaused, Why: "it is paused"}
 	case action == apiv1.RebalanceRefresh:
-		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, RemovesAction: true, Why: "a new proposal was requested"}
+		return Decision{Verb: StopMoves, NextState: apiv1.RebalancePendingProposal, RemovesRebalanceAnnotation: true, Why: "a new proposal was requested"}
 	case !hasStoredProposal(r): // Sluice stores every proposal before it starts, so another operator started this one
-		return Decision{Verb: Release, Next: apiv1.RebalancePendingProposal, Reason: ReasonProposalLost, Why: "it was run by another operator"}
+		return Decision{Verb: RemoveFinalizer, NextState: apiv1.RebalancePendingProposal, Reason: ReasonProposalLost, Why: "it was run by another operator"}
 	case hasSpecChanged(r):
-		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Why: "its specification has changed"}
+		return Decision{Verb: StopMoves, NextState: apiv1.RebalancePendingProposal, Why: "its specification has changed"}
 	}
-	d := Decision{Verb: Move, Next: apiv1.RebalanceReady}
+	d := Decision{Verb: Move, NextState: apiv1.RebalanceReady}
 	return d.discardAction(r, apiv1.RebalanceRebalancing, apiv1.RebalanceApprove)
 }
 
@@ -158,19 +158,19 @@ func decideWhileIdle(in Input) Decision {
 	state := r.State()
 	if state == apiv1.RebalancePendingProposal {
 		if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceStop {
-			return Decision{Verb: Enter, Next: apiv1.RebalanceStopped, RemovesAction: true, Why: "it was stopped before it had a proposal"}
+			return Decision{Verb: EnterState, NextState: apiv1.RebalanceStopped, RemovesRebalanceAnnotation: true, Why: "it was stopped before it had a proposal"}
 		}
-		d := Decision{Verb: Propose, Next: apiv1.RebalanceProposalReady}
+		d := Decision{Verb: Propose, NextState: apiv1.RebalanceProposalReady}
 		return d.discardAction(r, state, apiv1.RebalanceRefresh)
 	}
 	if needsProposal(r) || hasEngineChanged(in) {
 		refreshRequested := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh
-		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal,
-			RemovesAction: refreshRequested, Why: "a proposal is being made"}
+		return Decision{Verb: EnterState, NextState: apiv1.RebalancePendingProposal,
+			RemovesRebalanceAnnotation: refreshRequested, Why: "a proposal is being made"}
 	}
 	approved := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
 	if state == apiv1.RebalanceProposalReady && (approved || r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true") {
-		return Decision{Verb: Move, Next: apiv1.RebalanceReady, RemovesAction: approved, Why: "it was approved"}
+		return Decision{Verb: Move, NextState: apiv1.RebalanceReady, RemovesRebalanceAnnotation: approved, Why: "it was approved"}
 	}
 	completedAction := ""
 	if state == apiv1.RebalanceStopped {
@@ -197,7 +197,7 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 
 // hasStoredProposal reports whether status.sessionId points to ConfigMaps in which Sluice has stored a proposal.
 func hasStoredProposal(r *apiv1.KafkaRebalance) bool {
-	return ParseSession(r.Status.SessionID).Plan.Count != 0
+	return ParseSession(r.Status.SessionID).PlanLocation.ConfigMapCount != 0
 }
 
 // hasEnded reports whether a KafkaRebalance is in a final state, from which only a refresh or an edit may start it again. A
@@ -212,7 +212,7 @@ func hasEnded(r *apiv1.KafkaRebalance) bool {
 func remainsInFinalState(r *apiv1.KafkaRebalance) bool { return hasEnded(r) && !needsProposal(r) }
 
 func enterState(state apiv1.RebalanceState, why string) Decision {
-	return Decision{Verb: Enter, Next: state, Why: why}
+	return Decision{Verb: EnterState, NextState: state, Why: why}
 }
 
 // hasFinalizer reports whether a KafkaRebalance has Sluice's finalizer, which means that reassignments may be in flight.
@@ -248,13 +248,13 @@ func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceSt
 	if !isSet {
 		return d
 	}
-	d.RemovesAction = true
+	d.RemovesRebalanceAnnotation = true
 	if action != completedAction {
 		actions := acceptedActions[state]
 		if actions == nil {
 			actions = []string{apiv1.RebalanceRefresh}
 		}
-		d.Rejected = fmt.Sprintf("%s: %.20q has no effect in state %s and was removed; use %s", apiv1.AnnotationRebalance, action, state, strings.Join(actions, " or "))
+		d.AnnotationWarning = fmt.Sprintf("%s: %.20q has no effect in state %s and was removed; use %s", apiv1.AnnotationRebalance, action, state, strings.Join(actions, " or "))
 	}
 	return d
 }
@@ -266,10 +266,10 @@ const ReasonInvalidAnnotation = "InvalidAnnotation"
 // count, because a change to them takes effect without a new proposal.
 func hasSpecChanged(r *apiv1.KafkaRebalance) bool {
 	s := ParseSession(r.Status.SessionID)
-	if s.Request == "" { // Sluice has made no proposal yet, so every edit counts, as in Strimzi
+	if s.SpecHash == "" { // Sluice has made no proposal yet, so every edit counts, as in Strimzi
 		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
 	}
-	return s.Request != Digest(r, s.CruiseControl)
+	return s.SpecHash != HashSpec(r, s.CruiseControl)
 }
 
 // hasEngineChanged reports whether a new proposal is needed because the Kafka has switched between the builtin engine and Cruise
@@ -281,9 +281,9 @@ func hasEngineChanged(in Input) bool {
 	return dependsOnEngine && ParseSession(r.Status.SessionID).CruiseControl != in.CruiseControl
 }
 
-// Digest returns a hash of the spec fields, labels and annotations of a KafkaRebalance that a proposal depends on. When the
+// HashSpec returns a hash of the spec fields, labels and annotations of a KafkaRebalance that a proposal depends on. When the
 // hash changes, a new proposal is needed.
-func Digest(r *apiv1.KafkaRebalance, cruiseControl cruisecontrol.Location) string {
+func HashSpec(r *apiv1.KafkaRebalance, cruiseControl cruisecontrol.Location) string {
 	spec := apiv1.KafkaRebalanceSpec{
 		Mode: specMode(r), Brokers: slices.Sorted(slices.Values(r.Spec.Brokers)), RebalanceDisk: r.Spec.RebalanceDisk,
 		ExcludedTopics: r.Spec.ExcludedTopics, MoveReplicasOffVolumes: r.Spec.MoveReplicasOffVolumes,
@@ -314,7 +314,7 @@ const ReasonClusterPaused = "ClusterPaused"
 // decideWhilePaused decides for a paused KafkaRebalance that moves nothing.
 func decideWhilePaused(r *apiv1.KafkaRebalance) Decision {
 	if hasEnded(r) {
-		return Decision{Verb: Leave, Why: "it is paused, and has ended"}
+		return Decision{Verb: LeaveAlone, Why: "it is paused, and has ended"}
 	}
 	return enterState(apiv1.RebalancePaused, "")
 }
@@ -330,14 +330,14 @@ func unlessClusterPaused(in Input, d Decision) Decision {
 	}
 	why := fmt.Sprintf("Kafka %s is paused; the rebalance goes on when you remove its annotation %s", KafkaOf(r), apiv1.AnnotationPauseReconciliation)
 	if r.State() != apiv1.RebalanceRebalancing {
-		return Decision{Verb: Enter, Next: r.State(), PausedBy: why}
+		return Decision{Verb: EnterState, NextState: r.State(), PauseWarning: why}
 	}
-	d.Verb = Enter
-	d.Next = apiv1.RebalanceRebalancing
+	d.Verb = EnterState
+	d.NextState = apiv1.RebalanceRebalancing
 	d.Reason = ReasonClusterPaused
 	d.Why = why
 	if hasFinalizer(r) {
-		d.Verb = Halt
+		d.Verb = StopMoves
 	}
 	return d
 }

@@ -43,7 +43,7 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 		next.Conditions = append(next.Conditions,
 			conditions.True(conditionType, next.Conditions[0].Reason, next.Conditions[0].Message))
 	}
-	next.Conditions = conditions.Replace(r.Status.Conditions, next.Conditions, conditions.ByReason, now)
+	next.Conditions = conditions.SetTransitionTimes(r.Status.Conditions, next.Conditions, conditions.ByReason, now)
 	next.OptimizationResult = cmp.Or(report.Result, next.OptimizationResult)
 	next.Progress = progressOf(r, report)
 	return next
@@ -58,7 +58,7 @@ func healthConditionType(state apiv1.Condition) string {
 	switch s := apiv1.RebalanceState(state.Type); {
 	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused:
 		return ""
-	case s == apiv1.RebalanceNotReady && state.Reason != ReasonClusterMissing, state.Reason == ReasonRecordUnreadable:
+	case s == apiv1.RebalanceNotReady && state.Reason != ReasonClusterMissing, state.Reason == ReasonProposalUnreadable:
 		return apiv1.ConditionStalled
 	}
 	return apiv1.ConditionReconciling
@@ -74,8 +74,8 @@ func sessionID(r *apiv1.KafkaRebalance, report Report) string {
 	switch {
 	case report.Session != nil:
 		return report.Session.String()
-	case report.State == apiv1.RebalanceStopped && r.State() != report.State && s.Request != "":
-		s.Request = Digest(r, s.CruiseControl)
+	case report.State == apiv1.RebalanceStopped && r.State() != report.State && s.SpecHash != "":
+		s.SpecHash = HashSpec(r, s.CruiseControl)
 		return s.String()
 	}
 	return r.Status.SessionID
@@ -115,8 +115,8 @@ func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress
 	return &newProgress
 }
 
-// Waiting returns the progress for a KafkaRebalance that has to wait: the reason, and the percentage moved so far.
-func Waiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
+// ProgressWhileWaiting returns the progress for a KafkaRebalance that has to wait: the reason, and the percentage moved so far.
+func ProgressWhileWaiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
 	progress := &apiv1.RebalanceProgress{WaitingFor: why}
 	if r.Status.Progress != nil {
 		progress.Moved = r.Status.Progress.Moved

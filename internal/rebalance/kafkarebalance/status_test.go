@@ -19,7 +19,7 @@ var now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 // written again and again.
 func TestStatusFieldsPrunedByStrimzisCRDAreNotWrittenAgain(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
-	report, _ := Moving(executor.Progress{Partitions: 10, Finished: 4, Bytes: 100e9, Copied: 42e9, Rate: 95e6, Left: time.Hour})
+	report, _ := ProgressReport(executor.Progress{Partitions: 10, Finished: 4, Bytes: 100e9, Copied: 42e9, Rate: 95e6, Left: time.Hour})
 	report.Progress.RebalanceProgressConfigMap = "even"
 	r.Status = Status(r, report, now)
 	if r.Status.Progress.Moved != "42%" {
@@ -32,7 +32,7 @@ func TestStatusFieldsPrunedByStrimzisCRDAreNotWrittenAgain(t *testing.T) {
 }
 
 func TestProgressMessageExplainsWhyPartitionsAreWaiting(t *testing.T) {
-	report, data := Moving(executor.Progress{
+	report, data := ProgressReport(executor.Progress{
 		Partitions: 340, Finished: 120, Skipped: 2, Bytes: 1200e9, Copied: 504e9, Rate: 95e6, Left: 2*time.Hour + 10*time.Minute,
 		Waits:        []executor.Wait{{Reason: "BrokerDown", Message: "orders-3: broker 4 is down; start it", Partitions: 1}},
 		SkippedSteps: []placement.LeftOut{{Topic: "old", Partition: 1, Why: "the topic was deleted"}},
@@ -77,13 +77,13 @@ func TestKafkaRebalanceWarnsOfAnInvalidAnnotationUntilItChangesState(t *testing.
 
 func TestProgressListsStalledCopiesFirst(t *testing.T) {
 	waits := slices.Repeat([]executor.Wait{{Reason: executor.DiskFull, Message: "no room", Partitions: 9}}, 3)
-	report, _ := Moving(executor.Progress{Stalled: 1, Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
+	report, _ := ProgressReport(executor.Progress{Stalled: 1, Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
 	if !strings.Contains(report.Warnings[reasonStalled], "orders-3") || report.Progress.WaitingFor != "orders-3" {
 		t.Errorf("warnings %v, progress %+v", report.Warnings, report.Progress)
 	}
 	r := newRebalance(apiv1.RebalanceRebalancing)
 	r.Status = Status(r, report, now)
-	report, _ = Moving(executor.Progress{})
+	report, _ = ProgressReport(executor.Progress{})
 	if got := Status(r, report, now).Conditions; len(got) != 2 || got[1].Type != apiv1.ConditionReconciling {
 		t.Errorf("once they gain: %+v", got)
 	}
@@ -92,18 +92,18 @@ func TestProgressListsStalledCopiesFirst(t *testing.T) {
 // The operator may die between the status and the removal of the finalizer.
 func TestFailedRebalanceKeepsItsNotReadyConditionWhenItsFinalizerIsRemoved(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
-	report, _ := Outcome(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
+	report, _ := ReportAfterExecution(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
 	r.Status = Status(r, report, now)
 	d := Decide(Input{Rebalance: r})
-	got := Status(r, Report{State: d.Next, Reason: d.Reason, Message: d.Why}, now).Conditions[0]
-	if d.Verb != Release || got.Type != apiv1.ConditionNotReady || got.Reason != ReasonExecutionFailed || !strings.Contains(got.Message, "a permission is missing") {
+	got := Status(r, Report{State: d.NextState, Reason: d.Reason, Message: d.Why}, now).Conditions[0]
+	if d.Verb != RemoveFinalizer || got.Type != apiv1.ConditionNotReady || got.Reason != ReasonExecutionFailed || !strings.Contains(got.Message, "a permission is missing") {
 		t.Errorf("%s with %+v", d.Verb, got)
 	}
 }
 
 func TestProposalWarningCountsABrokerWithTwoFullDisksOnce(t *testing.T) {
 	var p proposal.Proposal
-	p.Unmet = []placement.Unmet{{Broker: 0, Why: "a"}, {Broker: 0, Why: "b"}, {Broker: 1, Why: "a"}, {Broker: 1, Why: "b"}}
+	p.UnmetGoals = []placement.UnmetGoal{{Broker: 0, Why: "a"}, {Broker: 0, Why: "b"}, {Broker: 1, Why: "a"}, {Broker: 1, Why: "b"}}
 	if got := describeUnmetBrokers(&p); len(got) != 2 || !strings.HasSuffix(got[1], " 1 more broker") {
 		t.Errorf("got %q", got)
 	}

@@ -16,39 +16,39 @@ import (
 // ReasonTrafficNotMeasured is the condition reason for a plan that should balance traffic, but has no measurement of it.
 const ReasonTrafficNotMeasured = "TrafficNotMeasured"
 
-// WithoutTraffic is the warning for a plan that had to be made without a measurement of the traffic.
-const WithoutTraffic = "The traffic was not measured in time, so this plan balances only sizes and counts. A full rebalance can balance it afterwards."
+// MessagePlannedWithoutTraffic is the warning for a plan that had to be made without a measurement of the traffic.
+const MessagePlannedWithoutTraffic = "The traffic was not measured in time, so this plan balances only sizes and counts. A full rebalance can balance it afterwards."
 
 // PlannedMode returns the mode in which Sluice's own planner handles a valid KafkaRebalance. That is spec.mode, unless an
 // annotation narrows a full rebalance to relieving the fullest disks or to changing leaders.
 func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
 	if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet && specMode(r) == apiv1.ModeFull {
-		return placement.Relieve
+		return placement.RelieveDisks
 	}
 	const usesCruiseControl = false
 	if leadersOnly, _ := LeadersOnly(r, usesCruiseControl); leadersOnly {
-		return placement.Leaders
+		return placement.BalanceLeaders
 	}
 	return placement.Mode(specMode(r))
 }
 
 // BalancesTraffic reports whether the operator can take measured traffic into account when it plans in a mode.
 func BalancesTraffic(mode placement.Mode) bool {
-	return mode == placement.Full || mode == placement.Leaders || mode == placement.AddBrokers || mode == placement.RemoveBrokers
+	return mode == placement.Full || mode == placement.BalanceLeaders || mode == placement.AddBrokers || mode == placement.RemoveBrokers
 }
 
-// WantsTraffic reports whether the plan for a KafkaRebalance should balance traffic. The annotation sluice.dev/traffic of the
+// ShouldBalanceTraffic reports whether the plan for a KafkaRebalance should balance traffic. The annotation sluice.dev/traffic of the
 // KafkaRebalance decides if it is set. Otherwise the annotations of the Kafka decide. k may be nil.
-func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
+func ShouldBalanceTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
 	annotation := r.Annotations[apiv1.AnnotationTraffic]
 	return BalancesTraffic(PlannedMode(r)) && (annotation == "true" || annotation != "false" && k.MeasuresTraffic())
 }
 
-// AsksForSamples reports whether a KafkaRebalance's own annotation requires the traffic of its cluster to be measured.
+// RequiresTrafficMeasurement reports whether a KafkaRebalance's own annotation requires the traffic of its cluster to be measured.
 // Measuring continues until the rebalance has ended, because another proposal is needed if the user refreshes the rebalance or
 // if the first proposal falls short.
-func AsksForSamples(r *apiv1.KafkaRebalance) bool {
-	return WantsTraffic(r, nil) && !hasEnded(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
+func RequiresTrafficMeasurement(r *apiv1.KafkaRebalance) bool {
+	return ShouldBalanceTraffic(r, nil) && !hasEnded(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
 }
 
 // LeadersOnly reports whether the annotation sluice.dev/leaders-only restricts a KafkaRebalance to changing leaders. It
@@ -89,8 +89,8 @@ func trafficSummary(p *proposal.Proposal) string {
 		text += " (blind spots: " + strings.Join(reasons, ", ") + ")"
 	}
 	// These figures are the outgoing traffic of the busiest broker, divided by the mean of all brokers.
-	if t.Before.Out > 0 && len(p.Steps) > 0 {
-		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean", t.Before.Out, t.After.Out)
+	if t.BusiestToMeanBefore.Out > 0 && len(p.Steps) > 0 {
+		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean", t.BusiestToMeanBefore.Out, t.BusiestToMeanAfter.Out)
 	}
 	return text
 }

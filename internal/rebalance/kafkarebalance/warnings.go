@@ -35,7 +35,7 @@ func (r *Report) Warn(reason string, texts ...string) {
 // cluster describe the current moment, so they are never carried over.
 func warningsOf(r *apiv1.KafkaRebalance, report Report, newSession Session) map[string]string {
 	warnings := ignoredFieldWarnings(r, newSession)
-	sameProposal := newSession.Plan.Hash != "" && newSession.Plan.Hash == ParseSession(r.Status.SessionID).Plan.Hash
+	sameProposal := newSession.PlanLocation.Hash != "" && newSession.PlanLocation.Hash == ParseSession(r.Status.SessionID).PlanLocation.Hash
 	for _, c := range r.Status.Conditions {
 		stillApplies := sameProposal
 		switch c.Reason {

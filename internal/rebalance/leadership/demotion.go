@@ -13,15 +13,15 @@ import (
 type Demotion struct {
 	// Demote and Promote list the brokers to demote and to promote now.
 	Demote, Promote []int32
-	// Record lists the brokers that the caller has to remember as demoted, and pass to the next DecideDemotion. That is how a
+	// BrokersToRemember lists the brokers that the caller has to remember as demoted, and pass to the next DecideDemotion. That is how a
 	// broker gets promoted after it is removed from the annotation.
-	Record []int32
+	BrokersToRemember []int32
 	// Waits holds a message for each broker that cannot be demoted or promoted yet, with the reason.
 	Waits []string
 }
 
 // DecideDemotion decides which brokers to demote and to promote. requested are the brokers that sluice.dev/demote lists.
-// previouslyDemoted is Demotion.Record of the previous decision. Its brokers are promoted unless they are still requested.
+// previouslyDemoted is Demotion.BrokersToRemember of the previous decision. Its brokers are promoted unless they are still requested.
 func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) (d Demotion) {
 	for _, id := range brokerids.Union(requested, previouslyDemoted) {
 		i := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id })
@@ -30,11 +30,11 @@ func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) 
 			d.Waits = append(d.Waits, fmt.Sprintf("there is no broker %d: correct the annotation", id))
 		case isRequested:
 			d.Demote = append(d.Demote, id)
-			d.Record = append(d.Record, id)
+			d.BrokersToRemember = append(d.BrokersToRemember, id)
 		case i < 0: // The broker was removed.
 		case s.Brokers[i].Demoted: // The sluice CLI has demoted the broker too, so only the CLI may promote it.
 		default:
-			d.Record = append(d.Record, id)
+			d.BrokersToRemember = append(d.BrokersToRemember, id)
 			if why := promotionPrecondition(s, &s.Brokers[i]); why != "" {
 				d.Waits = append(d.Waits, fmt.Sprintf("broker %d gets its leaders back when %s", id, why))
 			} else {
@@ -49,7 +49,7 @@ func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) 
 // if it is ready.
 func promotionPrecondition(s *proposal.Snapshot, b *proposal.BrokerSnapshot) string {
 	switch {
-	case b.Fenced || b.Unread != "":
+	case b.Fenced || b.DiskReadError != "":
 		return "it runs and answers"
 	// An excluded broker is cordoned in Sluice alone. Kafka does not know of that cordon.
 	case b.Cordoned || b.Excluded:

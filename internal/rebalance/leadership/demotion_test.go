@@ -14,11 +14,11 @@ func TestBrokerIsPromotedWhenHealthyAndNoLongerInTheDemoteAnnotation(t *testing.
 		asked, recorded ids
 		want            Demotion
 	}{
-		"one replaces another":       {ids{0}, ids{1}, Demotion{Demote: ids{0}, Promote: ids{1}, Record: ids{0, 1}}},
-		"one that is down":           {ids{3}, nil, Demotion{Demote: ids{3}, Record: ids{3}}},
+		"one replaces another":       {ids{0}, ids{1}, Demotion{Demote: ids{0}, Promote: ids{1}, BrokersToRemember: ids{0, 1}}},
+		"one that is down":           {ids{3}, nil, Demotion{Demote: ids{3}, BrokersToRemember: ids{3}}},
 		"the command has demoted it": {nil, ids{2}, Demotion{}},
 		"it was removed":             {nil, ids{9}, Demotion{}},
-		"they cannot lead yet": {nil, ids{3, 4, 5}, Demotion{Record: ids{3, 4, 5}, Waits: []string{
+		"they cannot lead yet": {nil, ids{3, 4, 5}, Demotion{BrokersToRemember: ids{3, 4, 5}, Waits: []string{
 			"broker 3 gets its leaders back when it runs and answers", "broker 4 gets its leaders back when it is no longer cordoned",
 			"broker 5 gets its leaders back when its replicas are in sync",
 		}}},
@@ -35,7 +35,7 @@ func TestDemotionEndsEvenIfTheBrokerIsCopyingANewReplica(t *testing.T) {
 	p.Replicas = []int32{0, 1, 2, 5}
 	p.Adding = []int32{5}
 	p.OutOfSync = []int32{5}
-	want := Demotion{Promote: []int32{5}, Record: []int32{5}}
+	want := Demotion{Promote: []int32{5}, BrokersToRemember: []int32{5}}
 	if diff := cmp.Diff(want, DecideDemotion(s, nil, []int32{5})); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}

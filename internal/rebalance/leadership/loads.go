@@ -87,12 +87,12 @@ func (l brokerLoads) peakToMean(k trafficKind) (ratio float64) {
 	return ratio
 }
 
-// excessOverLimit adds up how far the brokers are above placement.TrafficAim, the traffic limit that plans try to meet. All
+// excessOverLimit adds up how far the brokers are above placement.TargetMaxTrafficRatio, the traffic limit that plans try to meet. All
 // values are multiples of the mean: with a limit of 1.05, brokers at 1.25 and 1.15 times the mean give 0.3.
 func (l brokerLoads) excessOverLimit(k trafficKind) (sum float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
-		sum += max(0, load/mean-placement.TrafficAim)
+		sum += max(0, load/mean-placement.TargetMaxTrafficRatio)
 	}
 	return sum
 }

@@ -71,18 +71,18 @@ func formatTime(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// Pause returns a message that says until when balancing pauses after a change of leaders, or "" if the pause is
+// CooldownMessage returns a message that says until when balancing pauses after a change of leaders, or "" if the pause is
 // over.
-func (r Record) Pause(now time.Time, minDuration time.Duration) string {
+func (r Record) CooldownMessage(now time.Time, minDuration time.Duration) string {
 	if end := r.ChangedAt.Add(minDuration); now.Before(end) {
 		return "pausing until " + formatTime(end) + " after a change of leaders"
 	}
 	return ""
 }
 
-// Request returns the rebalance request that balancing made at OfferedAt, or "" if there is none. The text has the syntax of
+// OfferedRequest returns the rebalance request that balancing made at OfferedAt, or "" if there is none. The text has the syntax of
 // the annotation sluice.dev/rebalance-request, which takes the place of a KafkaRebalance in clusters that Strimzi runs.
-func (r Record) Request() string {
+func (r Record) OfferedRequest() string {
 	if r.OfferedAt.IsZero() {
 		return ""
 	}
@@ -90,9 +90,9 @@ func (r Record) Request() string {
 	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 
-// NoteChanges sets BalanceSince to now if the state of Balance differs from the state in oldData, the ConfigMap's present
+// UpdateStateTimestamps sets BalanceSince to now if the state of Balance differs from the state in oldData, the ConfigMap's present
 // data. It does the same for DemotionSince.
-func (r *Record) NoteChanges(oldData map[string]string, now time.Time) {
+func (r *Record) UpdateStateTimestamps(oldData map[string]string, now time.Time) {
 	if string(r.Balance.State) != oldData[keyBalance] {
 		r.BalanceSince = now
 	}

@@ -27,8 +27,8 @@ type Remedy struct {
 	// Status is the state to report. Its message has no measured figures, so that it stays the same while the imbalance
 	// lasts. The exception is the message for ChangingLeaders.
 	Status
-	// Why describes the overload with figures. It is empty if nobody has to act.
-	Why string
+	// OverloadDetails describes the overload with figures. It is empty if nobody has to act.
+	OverloadDetails string
 	// Proposal is only set in the state ChangingLeaders.
 	Proposal *proposal.Proposal
 }
@@ -74,9 +74,9 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, 
 		}
 		// Changing leaders does not end the overload, but copying replicas does.
 		return Remedy{Status: Status{NeedsCopying, "other leaders would not even out the traffic, but copying replicas would"},
-			Why: describe(o)}, nil
+			OverloadDetails: describe(o)}, nil
 	}
-	return Remedy{Status: status, Why: describe(overloads[0])}, nil
+	return Remedy{Status: status, OverloadDetails: describe(overloads[0])}, nil
 }
 
 // confirmedOverloads returns the overloads that are worth acting on, the worst first. measured is each broker's traffic,
@@ -101,7 +101,7 @@ func (i *Imbalance) confirmedOverloads(measured, smoothed brokerLoads) []overloa
 // planLeaders plans a change of leaders. It first plans for the daily mean traffic, because that plan suits the whole day. If
 // that plan does not end the present imbalance, it plans for the traffic during the imbalance instead.
 func (i *Imbalance) planLeaders(s *proposal.Snapshot, measured *traffic.Measurement, overloads []overload) (*proposal.Proposal, error) {
-	op := placement.Operation{Mode: placement.Leaders}
+	op := placement.Operation{Mode: placement.BalanceLeaders}
 	s.SetTraffic(i.daily.smooth(measured))
 	p, err := Reorder(s, op)
 	if err != nil {
@@ -130,12 +130,12 @@ func firstRelievedOverload(overloads []overload, before, after brokerLoads) (ove
 // statusWithoutRemedy explains an overload that no plan fixes. It names the partition that alone overloads the
 // broker, if there is one.
 func statusWithoutRemedy(s *proposal.Snapshot, p *proposal.Proposal, broker int32) Status {
-	var hot []placement.Hot
+	var hot []placement.HotPartition
 	if p.Traffic != nil {
-		hot = p.Traffic.Hot
+		hot = p.Traffic.HotPartitions
 	}
 	for _, h := range hot {
-		if h.Times > overloadRatio-minGain && slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool {
+		if h.RatioToMean > overloadRatio-minGain && slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool {
 			return p.Leader == broker && p.ID == h.Partition && p.Topic == h.Topic
 		}) {
 			return Status{PartitionTooHot, fmt.Sprintf("partition %s-%d is too busy for any broker: add partitions to its topic, or spread its keys",

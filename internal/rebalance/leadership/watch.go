@@ -17,7 +17,7 @@ const (
 	// DefaultImbalanceDuration is how long an imbalance must last, and how long the pause after a change of leaders is.
 	DefaultImbalanceDuration = 30 * time.Minute
 	// overloadRatio is the multiple of the mean traffic above which a broker is overloaded. It is well above the limit that
-	// plans try to meet, placement.TrafficAim, so that measurement errors do not cause one change after another.
+	// plans try to meet, placement.TargetMaxTrafficRatio, so that measurement errors do not cause one change after another.
 	overloadRatio = 1.3
 	// negligibleRate is the traffic in bytes per second up to which a broker is never overloaded, however idle the others
 	// are.
@@ -31,12 +31,12 @@ const (
 	maxUnmeasuredFraction = 0.01
 )
 
-// Watch finds traffic imbalances that last. It keeps the daily mean traffic of each topic and, while a broker is overloaded,
+// ImbalanceDetector finds traffic imbalances that last. It keeps the daily mean traffic of each topic and, while a broker is overloaded,
 // the summed traffic of each partition. The zero value is ready for use.
 //
 // A broker counts as overloaded only if it is overloaded even in its quietest window. So a burst, however large, is ignored
 // unless it shows in every window.
-type Watch struct {
+type ImbalanceDetector struct {
 	// lastWindowEnd is the end of the last measurement window, and status is the result for that window.
 	lastWindowEnd time.Time
 	status        Status
@@ -47,7 +47,7 @@ type Watch struct {
 }
 
 // Reset forgets the present imbalance, but keeps the daily means.
-func (w *Watch) Reset() { *w = Watch{daily: w.daily} }
+func (w *ImbalanceDetector) Reset() { *w = ImbalanceDetector{daily: w.daily} }
 
 // Imbalance is a period during which some broker was overloaded in every measurement window.
 type Imbalance struct {
@@ -73,7 +73,7 @@ type rateSum struct{ in, out, windows float32 }
 //
 // From the first returned Imbalance until the overload ends, the Status is normally zero, which tells the caller to keep the
 // status that it has.
-func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
+func (w *ImbalanceDetector) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
 	if why := unstableReason(s); why != "" {
 		w.Reset()
 		return Status{Waiting, why}, nil
@@ -98,7 +98,7 @@ func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration ti
 
 // addWindow adds a new measurement window to w.imbalance, and sets w.status. It returns the imbalance if that has lasted for
 // minDuration, and otherwise nil.
-func (w *Watch) addWindow(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (lastingImbalance *Imbalance) {
+func (w *ImbalanceDetector) addWindow(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (lastingImbalance *Imbalance) {
 	i := w.imbalance
 	i.addLoads(loadsOf(s, m, nil))
 	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", overloadRatio)}
@@ -196,7 +196,7 @@ func unstableReason(s *proposal.Snapshot) string {
 
 func unansweredReason(s *proposal.Snapshot) string {
 	for i := range s.Brokers {
-		if b := &s.Brokers[i]; b.Unread != "" {
+		if b := &s.Brokers[i]; b.DiskReadError != "" {
 			return fmt.Sprintf("broker %d does not answer", b.ID)
 		}
 	}

@@ -62,12 +62,14 @@ type action struct {
 	at time.Duration
 }
 
-func (a action) String() string { return fmt.Sprintf("after %v %s: %s", a.at, a.State, a.Why) }
+func (a action) String() string {
+	return fmt.Sprintf("after %v %s: %s", a.at, a.State, a.OverloadDetails)
+}
 
 // play watches a cluster and executes what is decided. It makes no pause, which could hide a second change.
 func play(t *testing.T, s *proposal.Snapshot, length time.Duration, rate rates) (actions []action) {
 	t.Helper()
-	var w Watch
+	var w ImbalanceDetector
 	for at := window; at <= length; at += window {
 		if _, lasting := w.Add(s, measure(s, at, rate), DefaultImbalanceDuration); lasting != nil {
 			remedy, err := lasting.Remedy(s, nil, 0)
@@ -113,7 +115,7 @@ func TestLeadersMoveOnlyOnceWhenNoisyTrafficOverloadsABroker(t *testing.T) {
 				}
 			}
 			s.SetTraffic(measure(s, 0, func(i int, _ time.Duration) float64 { return base[i] }))
-			balanced, err := Reorder(s, placement.Operation{Mode: placement.Leaders})
+			balanced, err := Reorder(s, placement.Operation{Mode: placement.BalanceLeaders})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -196,7 +198,7 @@ func TestRemedyIsProposedOnlyWhenABrokerStaysOverloaded(t *testing.T) {
 func TestLeadersAreNotBalancedWhileTheClusterIsUnstable(t *testing.T) {
 	for want, spoil := range map[string]func(*proposal.Snapshot, *traffic.Measurement){
 		"broker 2 is down": func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Fenced = true },
-		"does not answer":  func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].Unread = "timeout" },
+		"does not answer":  func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Brokers[2].DiskReadError = "timeout" },
 		"not in sync":      func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].OutOfSync = []int32{1} },
 		"being reassigned": func(s *proposal.Snapshot, _ *traffic.Measurement) { s.Partitions[0].Adding = []int32{1} },
 		"has not been measured": func(s *proposal.Snapshot, m *traffic.Measurement) {
@@ -206,7 +208,7 @@ func TestLeadersAreNotBalancedWhileTheClusterIsUnstable(t *testing.T) {
 			m.BlindSpots = []traffic.BlindSpot{{Reason: traffic.UnmeasuredGroups}}
 		},
 	} {
-		var w Watch
+		var w ImbalanceDetector
 		// The imbalance is nearly old enough before the fault, and not again after it.
 		for at := window; at < 80*time.Minute; at += window {
 			s := newCluster(5, 3)
@@ -236,7 +238,7 @@ func TestDemotedBrokersDoNotMakeTheOthersLookBusy(t *testing.T) {
 
 func TestReplicaMovesAreNotProposedWhileLongTermTrafficIsEven(t *testing.T) {
 	s := newCluster(5, 1)
-	var w Watch
+	var w ImbalanceDetector
 	var lasting *Imbalance
 	for at := window; at <= DefaultImbalanceDuration+window; at += window {
 		_, lasting = w.Add(s, measure(s, at, shifted), DefaultImbalanceDuration)
@@ -261,7 +263,7 @@ func BenchmarkWatch(b *testing.B) {
 		return float64(stats.HeapAlloc)
 	}
 	s := newCluster(100_000/perTopic+1, 3)
-	m, w := measure(s, 0, shifted), &Watch{}
+	m, w := measure(s, 0, shifted), &ImbalanceDetector{}
 	before := heap()
 	for b.Loop() {
 		m.Window.To = m.Window.To.Add(time.Second)

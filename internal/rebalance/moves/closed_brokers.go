@@ -14,8 +14,8 @@ type Closure int
 
 // Values of Closure.
 const (
-	// Open brokers can get new replicas.
-	Open Closure = iota
+	// NotClosed brokers can get new replicas.
+	NotClosed Closure = iota
 	// Cordoned brokers are cordoned (KIP-1066) for an unknown reason.
 	Cordoned
 	// CordonedByAnnotation brokers are named in the annotation sluice.dev/cordon.
@@ -37,48 +37,48 @@ func (c Closure) Describe() (cause, remedy string) {
 	}
 }
 
-// Closed maps the ID of each broker that gets no new replicas to the reason.
-type Closed = map[int32]Closure
+// ClosedBrokers maps the ID of each broker that gets no new replicas to the reason.
+type ClosedBrokers = map[int32]Closure
 
-// WithoutReasons turns Closed into a plain set of broker IDs, which is the form that the executor takes.
-func WithoutReasons(closed Closed) map[int32]bool {
+// BrokerIDSet turns Closed into a plain set of broker IDs, which is the form that the executor takes.
+func BrokerIDSet(closed ClosedBrokers) map[int32]bool {
 	set := make(map[int32]bool, len(closed))
 	for id, closure := range closed {
-		set[id] = closure != Open
+		set[id] = closure != NotClosed
 	}
 	return set
 }
 
-// maxAnnotatedBrokers bounds the IDs that Policy.Closed takes from an annotation, whose ranges can cover billions of IDs.
+// maxAnnotatedBrokers bounds the IDs that Policy.BrokersClosedToReplicas takes from an annotation, whose ranges can cover billions of IDs.
 const maxAnnotatedBrokers = 100_000
 
-// Closed returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:
+// BrokersClosedToReplicas returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:
 // it reports cordons only from version 4.3 on, and only some time after a scale-down has begun.
 //
 // If Strimzi runs the cluster, the closed brokers are those that its node pools are removing. If Sluice runs it, they come
 // from p.Facts, the ConfigMap in which the cluster controller publishes the state of each broker, and from the annotation
 // sluice.dev/cordon.
-func (p Policy) Closed() (Closed, error) {
-	closed := Closed{}
-	if p.Owner() != SluiceAlone {
+func (p Policy) BrokersClosedToReplicas() (ClosedBrokers, error) {
+	closed := ClosedBrokers{}
+	if p.RebalanceOwner() != SluiceRunsCluster {
 		for _, id := range autorebalance.ScalingOf(p.Pools, nil).Leaving {
 			closed[id] = Draining
 		}
 		return closed, nil
 	}
-	annotated, err := nodepool.ParseCordon(p.Kafka.Annotations[apiv1.AnnotationCordon])
+	annotated, err := nodepool.ParseBrokerList(p.Kafka.Annotations[apiv1.AnnotationCordon])
 	if err != nil {
 		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
 	}
-	if p.Facts == nil {
+	if p.BrokerStateConfigMap == nil {
 		// The brokers are not known without the ConfigMap, so every ID in the annotation counts. Without(nil, n) excludes no
 		// ID, and returns the first n IDs.
-		for _, id := range annotated.Without(nil, maxAnnotatedBrokers) {
+		for _, id := range annotated.FirstNotIn(nil, maxAnnotatedBrokers) {
 			closed[id] = CordonedByAnnotation
 		}
 		return closed, nil
 	}
-	published, err := facts.Decode(p.Facts)
+	published, err := facts.Decode(p.BrokerStateConfigMap)
 	if err != nil {
 		return nil, fmt.Errorf("reading which brokers of Kafka %s are being emptied: %w", p.Kafka.Name, err)
 	}

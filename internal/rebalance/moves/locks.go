@@ -22,10 +22,10 @@ type Holder struct {
 }
 
 // InMode returns a copy of h with the kind of operation that fits the mode of its plan. A rebalance whose mode only reorders
-// replicas, and so copies no data, becomes a LeaderRebalance, which has its own priorities.
+// replicas, and so copies no data, becomes a RequestedLeaderRebalance, which has its own priorities.
 func (h Holder) InMode(mode placement.Mode) Holder {
 	if mode.OnlyReorders() && !h.Mover.OnlyChangesLeaders() {
-		h.Mover = LeaderRebalance
+		h.Mover = RequestedLeaderRebalance
 	}
 	return h
 }

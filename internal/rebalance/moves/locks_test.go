@@ -40,8 +40,8 @@ func TestClusterLockHasOneHolderAndReportsWhoWaitsForIt(t *testing.T) {
 }
 
 func TestClusterLockAdmitsBlocksOrInterruptsOperationsByTheirPriority(t *testing.T) {
-	for running := range moves.Command {
-		for starting := range moves.Command {
+	for running := range moves.CLIRebalance {
+		for starting := range moves.CLIRebalance {
 			want, reverse := starting.PriorityOver(running), running.PriorityOver(starting)
 			if want == moves.Interrupts && reverse != moves.Waits {
 				t.Errorf("the priorities of movers %d and %d contradict each other", starting, running)

@@ -27,8 +27,8 @@ type Policy struct {
 	Kafka *apiv1.Kafka
 	// Pools and Facts say which brokers must get no new replicas. Facts is the ConfigMap in which the cluster controller
 	// publishes the state of the brokers, or nil if that ConfigMap does not exist.
-	Pools []*apiv1.KafkaNodePool
-	Facts *corev1.ConfigMap
+	Pools                []*apiv1.KafkaNodePool
+	BrokerStateConfigMap *corev1.ConfigMap
 	// PodSets are the names of the cluster's StrimziPodSets, which show that Strimzi really runs it.
 	PodSets []string
 	// ObservedAt is when PodSets and the status of the Kafka were read; zero if they were not.
@@ -47,16 +47,16 @@ const (
 	Strimzi Owner = iota
 	// SluiceBesideStrimzi means that Sluice moves the replicas of a cluster that Strimzi runs.
 	SluiceBesideStrimzi
-	// SluiceAlone means that Sluice runs the cluster.
-	SluiceAlone
+	// SluiceRunsCluster means that Sluice runs the cluster.
+	SluiceRunsCluster
 )
 
-// Owner returns who is in charge according to the annotations of the Kafka. Use Blocker to find out whether Sluice may really
+// RebalanceOwner returns who is in charge according to the annotations of the Kafka. Use Blocker to find out whether Sluice may really
 // move replicas now.
-func (p Policy) Owner() Owner {
+func (p Policy) RebalanceOwner() Owner {
 	switch {
 	case p.Kafka.HandedOver(): // the annotation sluice.dev/managed hands the cluster from Strimzi to Sluice
-		return SluiceAlone
+		return SluiceRunsCluster
 	case p.hasRebalanceAnnotation():
 		return SluiceBesideStrimzi
 	}
@@ -68,10 +68,10 @@ func (p Policy) hasRebalanceAnnotation() bool {
 }
 
 // UsesCruiseControl reports whether a Cruise Control rebalances the cluster, on behalf of Sluice or of Strimzi.
-func (p Policy) UsesCruiseControl() bool { return p.CruiseControlSetting() != "" }
+func (p Policy) UsesCruiseControl() bool { return p.CruiseControlSettingName() != "" }
 
-// CruiseControlSetting names the annotation or field that selects Cruise Control; empty if none does.
-func (p Policy) CruiseControlSetting() string {
+// CruiseControlSettingName names the annotation or field that selects Cruise Control; empty if none does.
+func (p Policy) CruiseControlSettingName() string {
 	switch {
 	case p.Kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
 		return apiv1.AnnotationCruiseControlURL
@@ -83,7 +83,7 @@ func (p Policy) CruiseControlSetting() string {
 
 // StrimziRunsCruiseControl reports whether Strimzi deploys a Cruise Control. Sluice never deploys one.
 func (p Policy) StrimziRunsCruiseControl() bool {
-	return p.Owner() != SluiceAlone && p.Kafka.Spec.CruiseControl != nil
+	return p.RebalanceOwner() != SluiceRunsCluster && p.Kafka.Spec.CruiseControl != nil
 }
 
 // CruiseControl returns the location of the Cruise Control that Sluice uses to move replicas, or the zero value if Sluice
@@ -110,14 +110,14 @@ func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
 // the sluice CLI, which records its demotions in Kafka.
 func (p Policy) Demoted() (map[int32]bool, error) { return kafkaannotations.Demoted(p.Kafka) }
 
-// Restrict adds to the executor's settings the brokers that must get no new replicas, and those that must not lead. If
+// WithCordonsAndDemotions adds to the executor's settings the brokers that must get no new replicas, and those that must not lead. If
 // settings.Stop is set, it returns no error, so that a rebalance can always be stopped.
-func (p Policy) Restrict(settings executor.Settings) (executor.Settings, error) {
-	closed, err := p.Closed()
+func (p Policy) WithCordonsAndDemotions(settings executor.Settings) (executor.Settings, error) {
+	closed, err := p.BrokersClosedToReplicas()
 	if err != nil && !settings.Stop {
 		return settings, err
 	}
-	settings.Cordons = WithoutReasons(closed)
+	settings.Cordons = BrokerIDSet(closed)
 	settings.Demoted, _ = p.Demoted() // an invalid annotation blocks the next plan, but must not keep this one from ending
 	return settings, nil
 }
@@ -128,7 +128,7 @@ func (p Policy) DiskLimit() (float64, error) {
 	if !isSet {
 		return 0, nil
 	}
-	limit, err := placement.ParseShare(text)
+	limit, err := placement.ParsePercent(text)
 	if err != nil {
 		return 0, fmt.Errorf("annotation %s of Kafka %s: %w", apiv1.AnnotationDiskLimit, p.Kafka.Name, err)
 	}
@@ -161,8 +161,8 @@ const (
 	ReconciliationPaused
 	// MovesPaused means that the Kafka has the annotation sluice.dev/pause-rebalance.
 	MovesPaused
-	// NotStarted means that the cluster has no ID yet.
-	NotStarted
+	// ClusterNotStarted means that the cluster has no ID yet.
+	ClusterNotStarted
 	// ModeOff means that sluice.dev/auto-rebalance, or spec.cruiseControl.autoRebalance, leaves these moves to the user.
 	ModeOff
 )
@@ -184,14 +184,14 @@ func (p Policy) Blocker(m Mover) Blocker {
 	case m == ReplicationFactor:
 		// A paused Kafka does not block this operation, because KafkaTopics have their own strimzi.io/pause-reconciliation.
 		checks = append(checks, p.needsReplicationFactorEngine)
-		if p.Owner() == SluiceBesideStrimzi {
+		if p.RebalanceOwner() == SluiceBesideStrimzi {
 			checks = append(checks, p.needsMovesUnpaused)
 		}
 	// These are the leader changes that Sluice makes by itself, for sluice.dev/keep-balanced and sluice.dev/demote.
-	case m == KeepBalanced, m == Demotion:
+	case m == AutoLeaderBalancing, m == Demotion:
 		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused,
 			p.needsReconciliationUnpaused, p.needsClusterID)
-	case m == KafkaRebalance, m == LeaderRebalance && p.Owner() == SluiceAlone:
+	case m == KafkaRebalance, m == RequestedLeaderRebalance && p.RebalanceOwner() == SluiceRunsCluster:
 		// A KafkaRebalance has its own throttle and pause, so the Kafka's annotations for those are not checked.
 		checks = append(checks, p.needsSluiceRunningCluster, p.needsReconciliationUnpaused)
 	default:
@@ -206,10 +206,10 @@ func (p Policy) Blocker(m Mover) Blocker {
 	return Blocker{}
 }
 
-// Draining returns the Blocker that keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
-func (p Policy) Draining() Blocker {
+// ScaleDownBlocker returns the Blocker that keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
+func (p Policy) ScaleDownBlocker() Blocker {
 	mover := Scaling
-	if p.Owner() == SluiceAlone {
+	if p.RebalanceOwner() == SluiceRunsCluster {
 		mover = KafkaRebalance
 	}
 	const mode = apiv1.ModeRemoveBrokers
@@ -227,20 +227,20 @@ func (p Policy) StrimziScaling(knownBrokers []int32) autorebalance.Scaling {
 	if p.needsValidModes().Blocks() {
 		return s
 	}
-	return s.Under(p.Kafka)
+	return s.WithModesOf(p.Kafka)
 }
 
 // needsSluice requires that Sluice is in charge of rebalances, alone or beside Strimzi. Like the other methods whose names
 // begin with "needs", it checks one requirement, and returns the zero Blocker if the requirement is met.
 func (p Policy) needsSluice() Blocker {
-	if p.Owner() == SluiceAlone {
+	if p.RebalanceOwner() == SluiceRunsCluster {
 		return p.needsSluiceRunningCluster()
 	}
 	return p.needsSluiceBesideStrimzi()
 }
 
 func (p Policy) needsSluiceRunningCluster() Blocker {
-	if p.Owner() != SluiceAlone {
+	if p.RebalanceOwner() != SluiceRunsCluster {
 		return Blocker{NotEnabled, fmt.Sprintf(`no operator runs Kafka %s; for Sluice to run it, annotate it with %s: "true"`, p.Kafka.Name, apiv1.AnnotationSluiceManaged)}
 	}
 	return blockedIf(len(p.PodSets) > 0, OtherOperator,
@@ -251,7 +251,7 @@ func (p Policy) needsSluiceBesideStrimzi() Blocker {
 	if !p.hasRebalanceAnnotation() {
 		return Blocker{NotEnabled, fmt.Sprintf(`the Kafka lacks the annotation %s: "true"`, apiv1.AnnotationSluiceRebalance)}
 	}
-	return blockedIf(p.Owner() == SluiceAlone, OtherOperator,
+	return blockedIf(p.RebalanceOwner() == SluiceRunsCluster, OtherOperator,
 		"%s is for clusters that Strimzi runs, and %s asks Sluice to run this one: remove one of the two annotations",
 		apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceManaged)
 }
@@ -268,12 +268,12 @@ func (p Policy) needsPodSets() Blocker {
 }
 
 func (p Policy) needsClusterID() Blocker {
-	return blockedIf(!p.ObservedAt.IsZero() && p.Kafka.Status.ClusterID == "", NotStarted, "the cluster has not started: the Kafka has no status.clusterId yet")
+	return blockedIf(!p.ObservedAt.IsZero() && p.Kafka.Status.ClusterID == "", ClusterNotStarted, "the cluster has not started: the Kafka has no status.clusterId yet")
 }
 
 func (p Policy) needsBuiltinEngine() Blocker {
 	return blockedIf(p.UsesCruiseControl(), OtherEngine,
-		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSetting())
+		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSettingName())
 }
 
 // needsReplicationFactorEngine requires something that can change the replication factor of topics: the builtin executor, or a
@@ -324,8 +324,8 @@ func (p Policy) parseAnnotation(annotation string) (kafkaannotations.Values, Blo
 	return values, Blocker{}
 }
 
-// Explain returns the message of a Blocker with its effect, such as "no replica is moved"; empty if nothing blocks.
-func (b Blocker) Explain(effect string) string {
+// MessageWithEffect returns the message of a Blocker with its effect, such as "no replica is moved"; empty if nothing blocks.
+func (b Blocker) MessageWithEffect(effect string) string {
 	switch b.Cause {
 	case NotBlocked:
 		return ""

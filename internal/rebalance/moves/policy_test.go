@@ -31,7 +31,7 @@ func TestPolicyExplainsWhyTheKafkaResourceForbidsAReassignment(t *testing.T) {
 		"nothing is asked for":                  {beside, annotate(beside, "false"), NotEnabled, NotEnabled, ok, NotEnabled},
 		"both annotations, and Strimzi runs it": {beside, annotate(alone, "true"), OtherOperator, OtherOperator, ok, OtherOperator},
 		"Strimzi does not run it":               {beside, func(p *Policy) { p.PodSets = nil }, NotEnabled, OtherOperator, ok, ok},
-		"Strimzi is creating it":                {beside, justCreated, NotEnabled, NotStarted, ok, NotStarted},
+		"Strimzi is creating it":                {beside, justCreated, NotEnabled, ClusterNotStarted, ok, ClusterNotStarted},
 		"only the manifest is known":            {beside, func(p *Policy) { *p = PolicyOf(p.Kafka) }, NotEnabled, ok, ok, ok},
 		"Strimzi deploys Cruise Control":        {beside, deployCruiseControl, NotEnabled, OtherEngine, OtherEngine, OtherEngine},
 		"Sluice deploys no Cruise Control":      {alone, deployCruiseControl, ok, NotEnabled, ok, ok},
@@ -53,7 +53,7 @@ func TestPolicyExplainsWhyTheKafkaResourceForbidsAReassignment(t *testing.T) {
 				c.change(&p)
 			}
 			for mover, want := range map[Mover]Cause{
-				KafkaRebalance: c.rebalance, Scaling: c.scaling, Request: c.scaling, ReplicationFactor: c.factor, KeepBalanced: c.leaders, Demotion: c.leaders,
+				KafkaRebalance: c.rebalance, Scaling: c.scaling, RequestedRebalance: c.scaling, ReplicationFactor: c.factor, AutoLeaderBalancing: c.leaders, Demotion: c.leaders,
 			} {
 				if got := p.Blocker(mover); got.Cause != want || got.Blocks() == (got.Message == "") {
 					t.Errorf("mover %d: got %+v, want cause %d", mover, got, want)
@@ -68,7 +68,7 @@ func TestSluiceForgetsItsDrainingBrokersWhenStrimziTakesOverTheCluster(t *testin
 	if err != nil {
 		t.Fatal(err)
 	}
-	if closed, err := (Policy{Kafka: &apiv1.Kafka{}, Facts: cm}).Closed(); len(closed) > 0 || err != nil {
+	if closed, err := (Policy{Kafka: &apiv1.Kafka{}, BrokerStateConfigMap: cm}).BrokersClosedToReplicas(); len(closed) > 0 || err != nil {
 		t.Errorf("closed brokers %v, error %v", closed, err)
 	}
 }
@@ -76,8 +76,8 @@ func TestSluiceForgetsItsDrainingBrokersWhenStrimziTakesOverTheCluster(t *testin
 func TestCordonAnnotationBlocksNewReplicasBeforeAnyBrokerIsObserved(t *testing.T) {
 	k := &apiv1.Kafka{}
 	k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationCordon: "1, 4-5"}
-	closed, err := Policy{Kafka: k}.Closed()
-	if want := (Closed{1: CordonedByAnnotation, 4: CordonedByAnnotation, 5: CordonedByAnnotation}); !maps.Equal(closed, want) || err != nil {
+	closed, err := Policy{Kafka: k}.BrokersClosedToReplicas()
+	if want := (ClosedBrokers{1: CordonedByAnnotation, 4: CordonedByAnnotation, 5: CordonedByAnnotation}); !maps.Equal(closed, want) || err != nil {
 		t.Errorf("closed brokers %v, error %v; want %v", closed, err, want)
 	}
 }
@@ -92,12 +92,12 @@ func TestAutoRebalanceAnnotationDecidesWhetherSluiceEmptiesLeavingBrokers(t *tes
 			if modes != "" {
 				k.Annotations[apiv1.AnnotationAutoRebalance] = modes
 			}
-			if got := PolicyOf(k).Draining(); got.Cause != want {
+			if got := PolicyOf(k).ScaleDownBlocker(); got.Cause != want {
 				t.Errorf("%v: got %+v, want cause %d", k.Annotations, got, want)
 			}
 		}
 	}
-	if got := PolicyOf(&apiv1.Kafka{}).Draining(); got.Cause != NotEnabled {
+	if got := PolicyOf(&apiv1.Kafka{}).ScaleDownBlocker(); got.Cause != NotEnabled {
 		t.Errorf("without annotations: %+v", got)
 	}
 }

@@ -10,24 +10,24 @@ const (
 	KafkaRebalance Mover = iota
 	// Scaling empties or fills the brokers of a cluster that Strimzi runs.
 	Scaling
-	// Request is a rebalance that an annotation requests for a cluster that Strimzi runs.
-	Request
+	// RequestedRebalance is a rebalance that an annotation requests for a cluster that Strimzi runs.
+	RequestedRebalance
 	// ReplicationFactor adds or removes the replicas of KafkaTopics whose spec.replicas has changed.
 	ReplicationFactor
-	// LeaderRebalance is a KafkaRebalance or a Request that only changes leaders.
-	LeaderRebalance
-	// KeepBalanced changes leaders for the annotation sluice.dev/keep-balanced.
-	KeepBalanced
+	// RequestedLeaderRebalance is a KafkaRebalance or a Request that only changes leaders.
+	RequestedLeaderRebalance
+	// AutoLeaderBalancing changes leaders for the annotation sluice.dev/keep-balanced.
+	AutoLeaderBalancing
 	// Demotion demotes and promotes brokers for the annotation sluice.dev/demote.
 	Demotion
-	// Command is `sluice rebalance`. It is another process, so it has no priority: it recognizes other operations by their
+	// CLIRebalance is `sluice rebalance`. It is another process, so it has no priority: it recognizes other operations by their
 	// reassignments in Kafka.
-	Command
+	CLIRebalance
 )
 
 // OnlyChangesLeaders reports whether an operation never copies or deletes a replica.
 func (m Mover) OnlyChangesLeaders() bool {
-	return m == LeaderRebalance || m == KeepBalanced || m == Demotion
+	return m == RequestedLeaderRebalance || m == AutoLeaderBalancing || m == Demotion
 }
 
 // Priority is what an operation does if it wants to start while another operation is running in its cluster.
@@ -52,19 +52,19 @@ const (
 //   - Scaling interrupts a rebalance that a user has requested, even if that rebalance only changes leaders. Strimzi is waiting
 //     for the scaling, and the rebalance was planned for a different set of brokers.
 //   - A change of leaders needs no throttle and skips the partitions in flight, so it neither waits for a copy nor cancels one.
-//     A rebalance that comes later waits for a LeaderRebalance, which is short: both choose leaders, so each would spoil the
+//     A rebalance that comes later waits for a RequestedLeaderRebalance, which is short: both choose leaders, so each would spoil the
 //     result of the other.
-//   - KeepBalanced is the exception, and gives way to all: nobody is waiting for it, and other moves invalidate the traffic
+//   - AutoLeaderBalancing is the exception, and gives way to all: nobody is waiting for it, and other moves invalidate the traffic
 //     that it has measured.
 var priorities = map[Mover]map[Mover]Priority{
-	KafkaRebalance:    {ReplicationFactor: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
-	Scaling:           {Request: Interrupts, ReplicationFactor: Interrupts, LeaderRebalance: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
-	Request:           {ReplicationFactor: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
-	ReplicationFactor: {KeepBalanced: Interrupts, LeaderRebalance: RunsBeside, Demotion: RunsBeside},
-	LeaderRebalance:   {KeepBalanced: Interrupts, KafkaRebalance: RunsBeside, ReplicationFactor: RunsBeside, Demotion: RunsBeside},
-	KeepBalanced:      {},
+	KafkaRebalance:           {ReplicationFactor: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
+	Scaling:                  {RequestedRebalance: Interrupts, ReplicationFactor: Interrupts, RequestedLeaderRebalance: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
+	RequestedRebalance:       {ReplicationFactor: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
+	ReplicationFactor:        {AutoLeaderBalancing: Interrupts, RequestedLeaderRebalance: RunsBeside, Demotion: RunsBeside},
+	RequestedLeaderRebalance: {AutoLeaderBalancing: Interrupts, KafkaRebalance: RunsBeside, ReplicationFactor: RunsBeside, Demotion: RunsBeside},
+	AutoLeaderBalancing:      {},
 	Demotion: {
-		KeepBalanced: Interrupts, KafkaRebalance: RunsBeside, Scaling: RunsBeside, Request: RunsBeside, ReplicationFactor: RunsBeside, LeaderRebalance: RunsBeside,
+		AutoLeaderBalancing: Interrupts, KafkaRebalance: RunsBeside, Scaling: RunsBeside, RequestedRebalance: RunsBeside, ReplicationFactor: RunsBeside, RequestedLeaderRebalance: RunsBeside,
 	},
 }
 

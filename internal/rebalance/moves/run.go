@@ -33,7 +33,7 @@ import (
 //
 // A plan without steps goes straight to Verify: nothing left to do does not mean that the goal is met.
 //
-// No call sleeps. The caller calls again after the pause in Result.Again, and calls EndPlan once it has recorded how a plan
+// No call sleeps. The caller calls again after the pause in Result.NextCallDelay, and calls EndPlan once it has recorded how a plan
 // has ended. Until EndPlan, each call returns the same final state, so the caller can retry a write that has failed.
 //
 // A Run is not stored. After a restart, a new Run continues the stored plan, with fresh limits on time and attempts. A Run is
@@ -50,7 +50,7 @@ type Run struct {
 	stepsToVerify []proposal.Step
 	// brokerWait limits how long Plan waits for brokers that do not answer. goalWait limits how long Verify waits for brokers
 	// whose metadata is behind.
-	brokerWait, goalWait goal.Watch
+	brokerWait, goalWait goal.SettleTimer
 	// failures counts the failed attempts in a row, and retryAt is when the next attempt is due.
 	failures int
 	retryAt  time.Time
@@ -72,11 +72,11 @@ type execution struct {
 
 // The time limits of all runs.
 const (
-	// UnansweredStopLimit is how long Move tries to stop a plan while Kafka or Cruise Control does not answer. The Run then
+	// UnansweredStopTimeout is how long Move tries to stop a plan while Kafka or Cruise Control does not answer. The Run then
 	// ends, so that it does not block the cluster, and reports what it leaves behind. If they do answer, the engine's own
 	// time limit for stopping applies.
-	UnansweredStopLimit = 5 * time.Minute
-	// leaderChangeLimit is how long an automatic change of leaders (KeepBalanced or Demotion) may take.
+	UnansweredStopTimeout = 5 * time.Minute
+	// leaderChangeLimit is how long an automatic change of leaders (AutoLeaderBalancing or Demotion) may take.
 	leaderChangeLimit = 10 * time.Minute
 	// noProgressPause is the pause before a new plan, if no step of the last plan could be executed.
 	noProgressPause = time.Minute
@@ -100,12 +100,12 @@ func limitsOf(m Mover) limits {
 	fixedPause := func(pause time.Duration) func(int) time.Duration { return func(int) time.Duration { return pause } }
 	switch m {
 	case Scaling:
-		return limits{retryPause: autorebalance.Pause}
+		return limits{retryPause: autorebalance.Backoff}
 	case ReplicationFactor:
 		return limits{retryPause: fixedPause(10 * time.Minute)}
-	case KeepBalanced, Demotion:
+	case AutoLeaderBalancing, Demotion:
 		return limits{retryPause: fixedPause(2 * time.Minute), maxDuration: leaderChangeLimit}
-	case Command:
+	case CLIRebalance:
 		return limits{maxPlans: 10, retryPause: fixedPause(0)}
 	}
 	return limits{maxPlans: 4, retryPause: fixedPause(0)}
@@ -125,16 +125,16 @@ const (
 	Stopping State = "Stopping"
 	// Blocked means that the call to the engine has failed with Result.Err, and that Move should be called again.
 	Blocked State = "Blocked"
-	// Moved means that the engine has done what it could. That is no success yet: call Verify.
-	Moved State = "Moved"
+	// MovesEnded means that the engine has done what it could. That is no success yet: call Verify.
+	MovesEnded State = "Moved"
 	// Stopped means that the stop that the caller asked for is complete.
 	Stopped State = "Stopped"
 	// Abandoned means that the stop was given up because of Result.Err.
 	Abandoned State = "Abandoned"
 	// Failed means that the engine met something that retrying cannot fix. Progress.Note says what.
 	Failed State = "Failed"
-	// Lost means that the stored plan can be neither continued nor stopped, so a new one is needed.
-	Lost State = "Lost"
+	// PlanLost means that the stored plan can be neither continued nor stopped, so a new one is needed.
+	PlanLost State = "Lost"
 )
 
 // States that Verify returns.
@@ -153,9 +153,9 @@ const (
 // Result is the outcome of a call.
 type Result struct {
 	State State
-	// Again is the pause before the next call while Moving, Stopping or Verifying, and before the next plan when Replanning.
-	Again    time.Duration
-	Progress executor.Progress
+	// NextCallDelay is the pause before the next call while Moving, Stopping or Verifying, and before the next plan when Replanning.
+	NextCallDelay time.Duration
+	Progress      executor.Progress
 	// Verdict says whether the goal is met in Kafka. It is empty if the state is Replanning because the plan is out of date.
 	Verdict goal.Verdict
 	// Plans counts the plans that were executed for the request, including the current one. Only Verify sets it.
@@ -178,8 +178,8 @@ func (r Result) LeftBehind() string { return strings.Join(r.Progress.Warnings, "
 var (
 	// ErrInvalid means that the request cannot be planned.
 	ErrInvalid = errors.New("it cannot be planned")
-	// ErrUnanswered means that running brokers have not reported their disks yet.
-	ErrUnanswered = errors.New("waiting for the sizes of the replicas on")
+	// ErrAwaitingReplicaSizes means that running brokers have not reported their disks yet.
+	ErrAwaitingReplicaSizes = errors.New("waiting for the sizes of the replicas on")
 )
 
 // Errors with which an Engine says that it cannot load its plan.
@@ -197,14 +197,14 @@ var (
 func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 
 // Plan makes the plan, also called a proposal, for an operation. If a running broker has not reported its disks, Plan returns
-// ErrUnanswered for up to goal.SettleTimeout, so that a slow broker is not mistaken for one that is down. After that it plans
+// ErrAwaitingReplicaSizes for up to goal.SettleTimeout, so that a slow broker is not mistaken for one that is down. After that it plans
 // without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
 	unansweredBrokers := snapshot.Unanswered()
 	// brokerWait serves as a timeout here. Settling means "may resolve by itself", and Final is true once all brokers have
 	// answered or the time is up.
-	if !r.brokerWait.Final(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
-		return nil, fmt.Errorf("%w %s", ErrUnanswered, words.Brokers(unansweredBrokers, words.Few))
+	if !r.brokerWait.IsFinal(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
+		return nil, fmt.Errorf("%w %s", ErrAwaitingReplicaSizes, words.Brokers(unansweredBrokers, words.DefaultListLimit))
 	}
 	plan, err := proposal.Make(snapshot, op)
 	if err != nil {
@@ -215,9 +215,9 @@ func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*propos
 
 // Engine executes a plan.
 type Engine struct {
-	// Turn runs one iteration of the engine, as executor.Executor.Turn does: it observes the cluster and makes the next
+	// RunIteration runs one iteration of the engine, as executor.Executor.RunIteration does: it observes the cluster and makes the next
 	// changes.
-	Turn func(context.Context, executor.Settings) (executor.Progress, error)
+	RunIteration func(context.Context, executor.Settings) (executor.Progress, error)
 	// IsCruiseControl is true if the engine is Cruise Control, which keeps starting reassignments even if Sluice stops
 	// polling it.
 	IsCruiseControl bool
@@ -229,12 +229,12 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	if r.current == nil {
 		r.current = &execution{startedAt: r.clock.Now()}
 		r.stepsToVerify = nil
-		r.goalWait = goal.Watch{}
+		r.goalWait = goal.SettleTimer{}
 	}
 	e := r.current
 	stopRequested := settings.Stop
 	settings.Stop = stopRequested || e.isOutOfDate
-	progress, err := engine.Turn(ctx, settings)
+	progress, err := engine.RunIteration(ctx, settings)
 	if err == nil || !stopRequested {
 		e.stopFailingSince = time.Time{}
 	}
@@ -246,7 +246,7 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	e.progress = progress
 
 	isOverdue := r.limits.maxDuration > 0 && r.clock.Since(e.startedAt) >= r.limits.maxDuration
-	result := Result{Progress: progress, Again: progress.Again}
+	result := Result{Progress: progress, NextCallDelay: progress.Again}
 	switch isRunning := progress.State == executor.Running && !isOverdue; {
 	case isRunning && (stopRequested || e.isOutOfDate):
 		result.State = Stopping
@@ -257,7 +257,7 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	case progress.State == executor.Failed:
 		result.State = Failed
 	default:
-		result.State = Moved
+		result.State = MovesEnded
 	}
 	return result
 }
@@ -269,7 +269,7 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 //
 // If a stop was requested, somebody is waiting for it:
 //
-//   - The state is Blocked for up to UnansweredStopLimit, and then Abandoned.
+//   - The state is Blocked for up to UnansweredStopTimeout, and then Abandoned.
 //   - The state is Abandoned at once if the stored plan cannot be loaded.
 func (r *Run) resultOfEngineError(engine Engine, stopRequested bool, err error) Result {
 	const removeThrottles = "remove their throttles with `sluice rebalance --stop`"
@@ -277,16 +277,16 @@ func (r *Run) resultOfEngineError(engine Engine, stopRequested bool, err error) 
 	switch {
 	case stopRequested:
 	case errors.Is(err, ErrPlanLost):
-		return Result{State: Lost, Err: err, Progress: executor.Progress{Warnings: []string{"if reassignments had begun, " + removeThrottles + " when they have ended"}}}
+		return Result{State: PlanLost, Err: err, Progress: executor.Progress{Warnings: []string{"if reassignments had begun, " + removeThrottles + " when they have ended"}}}
 	case isLost:
-		return Result{State: Lost, Err: err}
+		return Result{State: PlanLost, Err: err}
 	default:
 		return Result{State: Blocked, Err: err}
 	}
 
 	e := r.current
 	e.stopFailingSince = cmp.Or(e.stopFailingSince, r.clock.Now())
-	if !isLost && !errors.Is(err, ErrPlanUnreadable) && r.clock.Since(e.stopFailingSince) <= UnansweredStopLimit {
+	if !isLost && !errors.Is(err, ErrPlanUnreadable) && r.clock.Since(e.stopFailingSince) <= UnansweredStopTimeout {
 		return Result{State: Blocked, Err: err}
 	}
 	leftBehind := "reassignments in flight will complete; then " + removeThrottles
@@ -316,16 +316,16 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	hasPlansLeft := e != nil && result.Plans < r.limits.maxPlans
 	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.maxPlans == 0) {
 		if result.NothingMoved = result.Progress.Finished == 0; result.NothingMoved {
-			result.Again = noProgressPause
+			result.NextCallDelay = noProgressPause
 		}
 		return r.replan(result, g)
 	}
 
 	result.Verdict = check(ctx, g)
 	switch {
-	case !r.goalWait.Final(result.Verdict, r.clock.Now()):
+	case !r.goalWait.IsFinal(result.Verdict, r.clock.Now()):
 		result.State = Verifying
-		result.Again = goal.RecheckInterval
+		result.NextCallDelay = goal.RecheckInterval
 	case result.Verdict.Answer == goal.Met:
 		result.State = Succeeded
 		r.failures = 0
@@ -354,7 +354,7 @@ func (r *Run) EndPlan() {
 		r.stepsToVerify = r.current.stepsToVerify
 	}
 	r.current = nil
-	r.goalWait = goal.Watch{}
+	r.goalWait = goal.SettleTimer{}
 }
 
 // IsReplanning reports whether an earlier plan of this request has missed the goal, so that the next plan is for the rest.

@@ -15,7 +15,7 @@ import (
 )
 
 func answering(p executor.Progress, err error) Engine {
-	return Engine{Turn: func(context.Context, executor.Settings) (executor.Progress, error) { return p, err }}
+	return Engine{RunIteration: func(context.Context, executor.Settings) (executor.Progress, error) { return p, err }}
 }
 
 func showing(v goal.Verdict) Checker {
@@ -38,7 +38,7 @@ func wantState(t *testing.T, got Result, want State) {
 
 func TestStoppingARebalanceTimesOutOnlyIfKafkaStaysUnreachable(t *testing.T) {
 	clock := clocktesting.NewFakeClock(time.Now())
-	run := NewRun(Request, clock)
+	run := NewRun(RequestedRebalance, clock)
 	for i, turn := range []struct {
 		engine Engine
 		stop   bool
@@ -53,16 +53,16 @@ func TestStoppingARebalanceTimesOutOnlyIfKafkaStaysUnreachable(t *testing.T) {
 		if got.State != turn.want || (got.LeftBehind() != "") != (turn.want == Abandoned) {
 			t.Fatalf("turn %d: got %+v, want %s", i, got, turn.want)
 		}
-		clock.Step(UnansweredStopLimit)
+		clock.Step(UnansweredStopTimeout)
 	}
 }
 
 func TestCheckingAResultTwiceDoesNotUseUpAnExtraAttempt(t *testing.T) {
-	for mover, plans := range map[Mover]int{KafkaRebalance: 4, Request: 4, Command: 10, Scaling: 1, Demotion: 1} {
+	for mover, plans := range map[Mover]int{KafkaRebalance: 4, RequestedRebalance: 4, CLIRebalance: 10, Scaling: 1, Demotion: 1} {
 		run := NewRun(mover, clocktesting.NewFakeClock(time.Now()))
 		for _, want := range append(slices.Repeat([]State{Replanning}, plans-1), Incomplete) {
 			for range 2 { // the driver could not write the first result
-				wantState(t, run.Move(t.Context(), done, executor.Settings{}), Moved)
+				wantState(t, run.Move(t.Context(), done, executor.Settings{}), MovesEnded)
 				wantState(t, run.Verify(t.Context(), notMet, goal.Goal{}), want)
 			}
 			run.EndPlan()
@@ -72,7 +72,7 @@ func TestCheckingAResultTwiceDoesNotUseUpAnExtraAttempt(t *testing.T) {
 
 func TestRebalanceIsIncompleteIfReplanningDropsApprovedReassignments(t *testing.T) {
 	run := NewRun(KafkaRebalance, clocktesting.NewFakeClock(time.Now()))
-	engine := Engine{Turn: func(_ context.Context, s executor.Settings) (executor.Progress, error) {
+	engine := Engine{RunIteration: func(_ context.Context, s executor.Settings) (executor.Progress, error) {
 		if s.Stop {
 			return executor.Progress{State: executor.Stopped}, nil
 		}
@@ -82,7 +82,7 @@ func TestRebalanceIsIncompleteIfReplanningDropsApprovedReassignments(t *testing.
 		return goal.Verdict{Answer: map[bool]goal.Answer{true: goal.NotMet, false: goal.Met}[len(g.Steps) > 0]}
 	}
 	wantState(t, run.Move(t.Context(), engine, executor.Settings{}), Stopping)
-	wantState(t, run.Move(t.Context(), engine, executor.Settings{}), Moved)
+	wantState(t, run.Move(t.Context(), engine, executor.Settings{}), MovesEnded)
 	wantState(t, run.Verify(t.Context(), check, goal.Goal{Steps: []proposal.Step{{Topic: "approved"}}}), Replanning)
 	run.EndPlan()
 	wantState(t, run.Verify(t.Context(), check, goal.Goal{}), Incomplete)
@@ -95,7 +95,7 @@ func TestDemotionTimesOutIfItNeverFinishes(t *testing.T) {
 	run := NewRun(Demotion, clock)
 	wantState(t, run.Move(t.Context(), running, executor.Settings{}), Moving)
 	clock.Step(leaderChangeLimit)
-	wantState(t, run.Move(t.Context(), running, executor.Settings{}), Moved)
+	wantState(t, run.Move(t.Context(), running, executor.Settings{}), MovesEnded)
 	behind := showing(goal.Verdict{Answer: goal.Unknown, Settling: true})
 	wantState(t, run.Verify(t.Context(), behind, goal.Goal{}), Verifying)
 	clock.Step(goal.SettleTimeout)

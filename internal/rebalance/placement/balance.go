@@ -17,7 +17,7 @@ import (
 // A broker's share is what the broker would hold in a perfectly balanced cluster. The desired deviation is the standard
 // deviation of disk usage that counts as balanced. An added broker is a broker that the operation asks to fill.
 
-// DefaultDeviation is the default of Operation.Deviation.
+// DefaultDeviation is the default of Operation.TargetDiskDeviation.
 const DefaultDeviation = 0.042
 
 const (

@@ -17,7 +17,7 @@ import (
 
 // leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
 func (p *planner) leftOutReason(part *partition) string {
-	if p.op.Mode == ChangeReplicas {
+	if p.op.Mode == ChangeReplicationFactor {
 		return p.factorBlockers[part]
 	}
 	if p.op.Mode == DemoteBrokers {
@@ -118,14 +118,14 @@ func (p *planner) describeDirBlocker(part *partition, replica int) string {
 
 // findBrokerProblems returns the brokers for which the plan falls short, each with the reason: a disk stays above the limit,
 // an added broker cannot be filled, or a log directory cannot be emptied.
-func (p *planner) findBrokerProblems() []Unmet {
+func (p *planner) findBrokerProblems() []UnmetGoal {
 	switch p.op.Mode {
-	case RemoveBrokers, MoveTopics, ChangeReplicas, Leaders, DemoteBrokers, PromoteBrokers:
+	case RemoveBrokers, MoveTopics, ChangeReplicationFactor, BalanceLeaders, DemoteBrokers, PromoteBrokers:
 		return nil // These modes report their problems by partition.
 	case RemoveDisks:
 		return p.findLogDirProblems()
 	}
-	var out []Unmet
+	var out []UnmetGoal
 	fullDisks := p.fullDisks()
 	for _, disk := range fullDisks {
 		b := &p.brokers[disk.broker]
@@ -135,7 +135,7 @@ func (p *planner) findBrokerProblems() []Unmet {
 		} else if slices.ContainsFunc(fullDisks, func(other fullDisk) bool { return other.broker == disk.broker && other.dir != noDir }) {
 			continue // The entry for the log directory is more specific.
 		}
-		out = append(out, Unmet{Broker: b.ID, Why: fmt.Sprintf(
+		out = append(out, UnmetGoal{Broker: b.ID, Why: fmt.Sprintf(
 			"%s stays %.0f %% full, above the limit of %.0f %%: none of its replicas that may move fits on another broker in a suitable rack; %s",
 
 			subject, 100*disk.usage, 100*p.op.DiskLimit, p.fullDiskRemedy())})
@@ -143,14 +143,14 @@ func (p *planner) findBrokerProblems() []Unmet {
 	for _, id := range p.op.Brokers {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id })
 		if i < 0 {
-			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is not registered"})
+			out = append(out, UnmetGoal{Broker: id, Why: "it gets no replicas, as it is not registered"})
 		} else if why := p.brokers[i].unavailableReason(); why != "" {
-			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is " + why})
+			out = append(out, UnmetGoal{Broker: id, Why: "it gets no replicas, as it is " + why})
 		} else if why := p.describeFillBlocker(&p.brokers[i]); why != "" {
-			out = append(out, Unmet{Broker: id, Why: why})
+			out = append(out, UnmetGoal{Broker: id, Why: why})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Unmet) int { return cmp.Compare(a.Broker, b.Broker) })
+	slices.SortStableFunc(out, func(a, b UnmetGoal) int { return cmp.Compare(a.Broker, b.Broker) })
 	return slices.Compact(out)
 }
 
@@ -223,22 +223,22 @@ func (b *broker) unblockRemedy() string {
 
 // findLogDirProblems returns an entry for each log directory in Operation.Disks that cannot be emptied at all. There are three
 // causes: the broker is not registered, it has only one log directory, or it has no directory with that path.
-func (p *planner) findLogDirProblems() []Unmet {
-	var out []Unmet
+func (p *planner) findLogDirProblems() []UnmetGoal {
+	var out []UnmetGoal
 	for _, id := range slices.Sorted(maps.Keys(p.op.Disks)) {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id && !b.unregistered })
 		for _, path := range slices.Compact(slices.Sorted(slices.Values(p.op.Disks[id]))) {
 			switch {
 			case i < 0:
-				out = append(out, Unmet{Broker: id, Why: fmt.Sprintf("its log directory %s stays as it is, as the broker is not registered", path)})
+				out = append(out, UnmetGoal{Broker: id, Why: fmt.Sprintf("its log directory %s stays as it is, as the broker is not registered", path)})
 			case p.brokers[i].dirs == nil:
-				out = append(out, Unmet{Broker: id, Why: fmt.Sprintf("its log directory %s stays as it is, as there is no other; to empty the broker, remove it", path)})
+				out = append(out, UnmetGoal{Broker: id, Why: fmt.Sprintf("its log directory %s stays as it is, as there is no other; to empty the broker, remove it", path)})
 			case !slices.ContainsFunc(p.brokers[i].dirs, func(d logDir) bool { return d.Path == path }):
 				var paths []string
 				for _, d := range p.brokers[i].dirs {
 					paths = append(paths, d.Path)
 				}
-				out = append(out, Unmet{Broker: id, Why: fmt.Sprintf("it has no log directory %s; its log directories are %s", path, strings.Join(paths, ", "))})
+				out = append(out, UnmetGoal{Broker: id, Why: fmt.Sprintf("it has no log directory %s; its log directories are %s", path, strings.Join(paths, ", "))})
 			}
 		}
 	}

@@ -79,7 +79,7 @@ func (p *planner) setTopicLimits(brokers, leaderBrokers float64) {
 		relativeSize := t.bytes / float64(len(t.partitions)) / p.meanBytes
 		t.slope = crowdingPerReplica * p.replicaWeight / p.meanReplicas / (t.meanReplicas + topicReplicaSlack)
 		t.copySlope = t.slope + crowdingPerSize*relativeSize/(t.meanReplicas+topicReplicaSlack)
-		if (t.movable || p.op.Mode == ChangeReplicas) && (t.meanReplicas >= 1 || len(t.partitions) > int(t.maxPerBroker)) {
+		if (t.movable || p.op.Mode == ChangeReplicationFactor) && (t.meanReplicas >= 1 || len(t.partitions) > int(t.maxPerBroker)) {
 			t.replicasByBroker = make([]int32, len(p.brokers))
 		}
 		t.maxLeaders = int32(math.Ceil(float64(len(t.partitions))/leaderBrokers)) + topicLeaderSlack

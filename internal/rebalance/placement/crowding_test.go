@@ -82,24 +82,24 @@ func TestPlanExplainsWhyAnAddedBrokerGetsTooFewReplicas(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change     func([]placement.Broker)
 		partitions []placement.Partition
-		want       []placement.Unmet
+		want       []placement.UnmetGoal
 	}{
 		"a cordon freezes all but a new topic": {
 			func(b []placement.Broker) { b[1].Cordoned = true }, slices.Concat(everywhere, inTurn("new", 1, 2, 1000, 3, 1)),
-			[]placement.Unmet{{Broker: 3, Why: frozen + "cordoned; end the cordon, or remove that broker first"}},
+			[]placement.UnmetGoal{{Broker: 3, Why: frozen + "cordoned; end the cordon, or remove that broker first"}},
 		},
 		"the cordon has a remedy of its own": {
 			func(b []placement.Broker) {
 				b[1].Cordoned, b[1].Why, b[1].Remedy = true, "cordoned by annotation", "remove it"
 			}, everywhere,
-			[]placement.Unmet{{Broker: 3, Why: frozen + "cordoned by annotation; remove it"}},
+			[]placement.UnmetGoal{{Broker: 3, Why: frozen + "cordoned by annotation; remove it"}},
 		},
 		"a cordon freezes little": {
 			func(b []placement.Broker) { b[1].Cordoned = true }, slices.Concat(inTurn("a", 30, 1, gigabyte, 1), inTurn("b", 1, 1, gigabyte, 2)), nil,
 		},
 		"it lacks the rack that the others have": {
 			func(b []placement.Broker) { b[0].Rack, b[1].Rack = "a", "b" }, everywhere,
-			[]placement.Unmet{{Broker: 3, Why: "it gets no replicas, as it has no rack, and moving replicas to it would reduce rack awareness; set its broker.rack"}},
+			[]placement.UnmetGoal{{Broker: 3, Why: "it gets no replicas, as it has no rack, and moving replicas to it would reduce rack awareness; set its broker.rack"}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

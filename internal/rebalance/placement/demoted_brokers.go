@@ -14,7 +14,7 @@ import (
 // (mode Leaders) or the whole cluster (mode Full) are balanced. Kafka does not know of a demotion, so it keeps making the
 // demoted broker a leader in new topics.
 func (p *planner) markDemotedLeaders() {
-	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != Leaders && p.op.Mode != Full {
+	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != BalanceLeaders && p.op.Mode != Full {
 		return
 	}
 	for i := range p.partitions {
@@ -65,7 +65,7 @@ func (p *planner) hasOtherEligibleLeader(part *partition) bool {
 			eligible++
 		}
 	}
-	return eligible > 1 || eligible == 1 && p.hasLeavingReplica(part) || p.op.Mode == ChangeReplicas
+	return eligible > 1 || eligible == 1 && p.hasLeavingReplica(part) || p.op.Mode == ChangeReplicationFactor
 }
 
 // orderFollowers sorts the followers in the target assignments. Demoted brokers go last, because Kafka elects the first

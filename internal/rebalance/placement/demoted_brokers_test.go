@@ -23,10 +23,10 @@ func (w *world) addDemotions(r *rand.Rand) {
 			p.InSync = p.Replicas[:1+r.IntN(len(p.Replicas))]
 		}
 	}
-	if w.op.Mode == placement.RemoveDisks || w.op.Mode == placement.ChangeReplicas {
+	if w.op.Mode == placement.RemoveDisks || w.op.Mode == placement.ChangeReplicationFactor {
 		w.op.Disks, w.op.Factors = nil, nil
-		w.op.Mode = []placement.Mode{placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers}[r.IntN(3)]
-		if w.op.Mode != placement.Leaders {
+		w.op.Mode = []placement.Mode{placement.BalanceLeaders, placement.DemoteBrokers, placement.PromoteBrokers}[r.IntN(3)]
+		if w.op.Mode != placement.BalanceLeaders {
 			w.op.Brokers = []int32{r.Int32N(int32(len(w.brokers)))}
 		}
 	}
@@ -158,7 +158,7 @@ func TestLowerReplicationFactorDoesNotLeaveAPartitionOnlyOnADemotedBroker(t *tes
 		brokers: brokers(3, func(b []placement.Broker) { b[0].Excluded, b[1].Reassigned, b[2].Demoted = true, 100, true }),
 		// By the disks alone, the fuller broker 1 would lose its replica, too.
 		partitions: []placement.Partition{{Topic: "t", Bytes: 10, Replicas: []int32{0, 1, 2}, InSync: []int32{0, 1, 2}}},
-		op:         placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": 1}},
+		op:         placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"t": 1}},
 	}
 	made, _ := w.planned(t)
 	if diff := cmp.Diff([]placement.Assignment{assigned(0, 1)}, made.Assignments); diff != "" {

@@ -50,7 +50,7 @@
 // If the partitions have measured traffic, the planner first makes the changes that the operation requires. A search then
 // replaces phase 2 and the balancing in phase 4 (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic.
 // The search adds two terms to the cost. The second term is added once for each kind of traffic: all bytes in, bytes in from
-// producers, and bytes out. Each broker has a traffic limit, normally TrafficAim times the mean, and a weight that grows
+// producers, and bytes out. Each broker has a traffic limit, normally TargetMaxTrafficRatio times the mean, and a weight that grows
 // while the broker exceeds that limit:
 //
 //	  leaderWeight · Σ (leaders / mean − 1)²

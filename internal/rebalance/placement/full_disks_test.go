@@ -34,7 +34,7 @@ func TestReplicasLeaveAFullLogDirPreferablyWithinTheirBroker(t *testing.T) {
 		},
 		"by nobody": {
 			other: 790, partitions: full(900),
-			want: placement.Plan{Unmet: []placement.Unmet{{Broker: 0, Why: "its log directory /a stays 90 % full, above the limit of 80 %: " +
+			want: placement.Plan{Unmet: []placement.UnmetGoal{{Broker: 0, Why: "its log directory /a stays 90 % full, above the limit of 80 %: " +
 				"none of its replicas that may move fits on another broker in a suitable rack; add disk space or brokers"}}},
 		},
 	} {
@@ -42,7 +42,7 @@ func TestReplicasLeaveAFullLogDirPreferablyWithinTheirBroker(t *testing.T) {
 			b := brokers(2)
 			b[0].Capacity, b[0].Other = 2*disk, tc.other
 			b[0].LogDirs = []placement.LogDir{{Path: "/a", Capacity: disk}, {Path: "/b", Capacity: disk, Other: tc.other}}
-			got, err := placement.Make(b, tc.partitions, placement.Operation{Mode: placement.Relieve})
+			got, err := placement.Make(b, tc.partitions, placement.Operation{Mode: placement.RelieveDisks})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,13 +70,13 @@ func (w world) full(b placement.Broker) []string {
 func TestFreeingDiskSpaceMovesReplicasOnlyOffFullDisks(t *testing.T) {
 	within, between := 0, 0
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
-		if w.op.Mode != placement.Relieve {
+		if w.op.Mode != placement.RelieveDisks {
 			return
 		}
 		after := w.apply(made)
 		for _, b := range w.brokers {
 			full := after.full(b)
-			if isUnmet := slices.ContainsFunc(made.Unmet, func(u placement.Unmet) bool { return u.Broker == b.ID }); isUnmet != (len(full) > 0) {
+			if isUnmet := slices.ContainsFunc(made.Unmet, func(u placement.UnmetGoal) bool { return u.Broker == b.ID }); isUnmet != (len(full) > 0) {
 				t.Errorf("disks %q of broker %d are full; unmet: %v", full, b.ID, isUnmet)
 			}
 		}

@@ -38,7 +38,7 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	p.computeBrokerShares()
 	p.recountTotals()
 	p.setDiskLimits()
-	if op.Mode == ChangeReplicas {
+	if op.Mode == ChangeReplicationFactor {
 		return p, p.checkPlanningEffort()
 	}
 	return p, nil

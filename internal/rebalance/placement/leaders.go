@@ -25,7 +25,7 @@ func (p *planner) chooseLeaders() (changed, moved bool) {
 		skewedTopics = slices.DeleteFunc(skewedTopics, p.tryRemoveLeaderSkew)
 		// Balancing the counts may make it possible to fix a topic that is still skewed. The mode Relieve only frees space
 		// on full disks, so it does not balance the counts.
-		if p.op.Mode == Relieve || !p.balanceLeaders() || len(skewedTopics) == 0 {
+		if p.op.Mode == RelieveDisks || !p.balanceLeaders() || len(skewedTopics) == 0 {
 			break
 		}
 	}

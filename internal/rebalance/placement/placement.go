@@ -20,29 +20,31 @@ const (
 	AddBrokers Mode = "add-brokers"
 	// RemoveBrokers moves the replicas that are on the brokers in Operation.Brokers, and no others.
 	RemoveBrokers Mode = "remove-brokers"
-	// Relieve frees space on full disks. It moves only as much as necessary for no disk to exceed the limit. Strimzi has no
+	// RelieveDisks frees space on full disks. It moves only as much as necessary for no disk to exceed the limit. Strimzi has no
 	// such mode.
-	Relieve Mode = "relieve"
+	RelieveDisks Mode = "relieve"
 	// RemoveDisks empties log directories. Their replicas move to other log directories of the same broker.
 	RemoveDisks Mode = "remove-disks"
 	// MoveTopics moves all replicas of the topics in Scope.Topics to the brokers in Scope.Brokers, and spreads them there.
 	// Strimzi has no such mode.
 	MoveTopics Mode = "move-topics"
-	// ChangeReplicas changes the replication factors of the topics in Factors. Strimzi has no such mode.
-	ChangeReplicas Mode = "change-replicas"
-	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
-	Leaders Mode = "leaders"
+	// ChangeReplicationFactor changes the replication factors of the topics in Factors. Strimzi has no such mode.
+	ChangeReplicationFactor Mode = "change-replicas"
+	// BalanceLeaders balances the cluster by the order of replicas alone, which copies nothing.
+	BalanceLeaders Mode = "leaders"
 	// DemoteBrokers takes all leadership away from the brokers in Operation.Brokers. PromoteBrokers reverses that: it makes
 	// the listed brokers lead as many partitions as the other brokers. Neither mode copies anything.
 	DemoteBrokers  Mode = "demote-brokers"
 	PromoteBrokers Mode = "promote-brokers"
-	// Assigned labels a proposal whose target assignments the user supplied in a reassignment file in Kafka's format. Make
+	// UserAssignment labels a proposal whose target assignments the user supplied in a reassignment file in Kafka's format. Make
 	// does not accept this mode.
-	Assigned Mode = "assignment"
+	UserAssignment Mode = "assignment"
 )
 
 // OnlyReorders reports whether the mode changes leaders alone, and so copies nothing.
-func (m Mode) OnlyReorders() bool { return m == Leaders || m == DemoteBrokers || m == PromoteBrokers }
+func (m Mode) OnlyReorders() bool {
+	return m == BalanceLeaders || m == DemoteBrokers || m == PromoteBrokers
+}
 
 // Operation describes what a plan should achieve, and within which limits.
 type Operation struct {
@@ -57,9 +59,9 @@ type Operation struct {
 	ExcludedTopics []string `json:"excludedTopics,omitempty"`
 	// DiskLimit is the fraction of a disk that may be used. Zero means DefaultDiskLimit.
 	DiskLimit float64 `json:"diskLimit,omitempty"`
-	// Deviation is the desired standard deviation of disk usage, as a fraction of the mean. Zero means
+	// TargetDiskDeviation is the desired standard deviation of disk usage, as a fraction of the mean. Zero means
 	// DefaultDeviation. A smaller value moves more bytes.
-	Deviation float64 `json:"deviation,omitempty"`
+	TargetDiskDeviation float64 `json:"deviation,omitempty"`
 	// Scope limits the topics that change, and the brokers that get replicas.
 	Scope Scope `json:"scope,omitzero"`
 }
@@ -148,9 +150,9 @@ type LeftOut struct {
 	Why       string `json:"why"`
 }
 
-// Unmet is a broker for which the plan does not achieve what the operation asks, with the reason. An example is a broker
+// UnmetGoal is a broker for which the plan does not achieve what the operation asks, with the reason. An example is a broker
 // whose disk stays above the limit.
-type Unmet struct {
+type UnmetGoal struct {
 	Broker int32  `json:"broker"`
 	Why    string `json:"why"`
 }
@@ -162,9 +164,9 @@ type Plan struct {
 	// LeftOut are the partitions that cannot change as requested. Some of their replicas may still move.
 	LeftOut []LeftOut
 	// Unmet are brokers whose disks stay above the limit, and added brokers that cannot be filled, sorted by ID.
-	Unmet []Unmet
+	Unmet []UnmetGoal
 	// Hot are the partitions that are too busy for any broker, the busiest first.
-	Hot []Hot
+	Hot []HotPartition
 }
 
 // Make plans an operation. It only fails if the input is inconsistent.
@@ -185,17 +187,17 @@ func (op *Operation) validateAndDefault() error {
 	if op.DiskLimit < 0 || op.DiskLimit > 1 {
 		return errors.New("the disk limit is a share of the disk; use a number from 0 to 1")
 	}
-	if op.Deviation < 0 {
+	if op.TargetDiskDeviation < 0 {
 		return errors.New("the desired deviation is negative; use a positive share of the mean, such as 0.04")
 	}
 	op.DiskLimit = cmp.Or(op.DiskLimit, DefaultDiskLimit)
-	op.Deviation = cmp.Or(op.Deviation, DefaultDeviation)
+	op.TargetDiskDeviation = cmp.Or(op.TargetDiskDeviation, DefaultDeviation)
 	return nil
 }
 
 func (op *Operation) checkMode() error {
 	switch op.Mode {
-	case Full, Relieve, MoveTopics, Leaders:
+	case Full, RelieveDisks, MoveTopics, BalanceLeaders:
 		if len(op.Brokers) > 0 {
 			return fmt.Errorf("mode %s applies to all brokers; remove the list of brokers", op.Mode)
 		}
@@ -207,12 +209,12 @@ func (op *Operation) checkMode() error {
 		if len(op.Disks) == 0 {
 			return fmt.Errorf("mode %s needs log directories; name at least one", op.Mode)
 		}
-	case ChangeReplicas:
+	case ChangeReplicationFactor:
 		if len(op.Factors) == 0 {
 			return fmt.Errorf("mode %s needs replication factors; name at least one topic", op.Mode)
 		}
 	default:
-		return fmt.Errorf("mode %q is unknown; use %s, %s, %s, %s or %s", op.Mode, Full, Relieve, AddBrokers, RemoveBrokers, RemoveDisks)
+		return fmt.Errorf("mode %q is unknown; use %s, %s, %s, %s or %s", op.Mode, Full, RelieveDisks, AddBrokers, RemoveBrokers, RemoveDisks)
 	}
 	return nil
 }
@@ -224,7 +226,7 @@ func (p *planner) run() {
 	} else {
 		p.planWithoutTraffic()
 	}
-	if p.op.Mode.OnlyReorders() || p.hasDemoted && p.op.Mode != ChangeReplicas {
+	if p.op.Mode.OnlyReorders() || p.hasDemoted && p.op.Mode != ChangeReplicationFactor {
 		p.orderFollowers()
 	}
 }
@@ -233,16 +235,16 @@ func (p *planner) planWithoutTraffic() {
 	switch p.op.Mode {
 	case RemoveDisks:
 		p.emptyDisks()
-	case ChangeReplicas:
+	case ChangeReplicationFactor:
 		p.changeReplicas()
 	case RemoveBrokers:
 		p.placeAndChooseLeaders(p.emptyLeavingBrokers)
-	case Relieve:
+	case RelieveDisks:
 		p.placeAndChooseLeaders(p.relieveWithFewestBytes)
 	case DemoteBrokers:
 		p.markDemotedLeaders()
 		p.replaceLeaders()
-	case Leaders, PromoteBrokers:
+	case BalanceLeaders, PromoteBrokers:
 		for range maxRounds {
 			if changed, _ := p.chooseLeaders(); !changed {
 				break
@@ -312,8 +314,8 @@ func (p *planner) isChanged(part *partition) bool {
 	return p.changedDirs(part) != nil
 }
 
-// ParseShare converts a percentage, such as "85%", to the fraction that an Operation takes, such as 0.85.
-func ParseShare(text string) (float64, error) {
+// ParsePercent converts a percentage, such as "85%", to the fraction that an Operation takes, such as 0.85.
+func ParsePercent(text string) (float64, error) {
 	number, isPercent := strings.CutSuffix(strings.TrimSpace(text), "%")
 	percent, err := strconv.ParseFloat(number, 64)
 	if err != nil || !isPercent || !(percent > 0 && percent <= 100) { // The negation also rejects NaN.

@@ -86,14 +86,14 @@ func TestSmallClustersGetExactlyTheExpectedPlan(t *testing.T) {
 		"a full disk is relieved of no more than necessary": {
 			brokers:    brokers(3),
 			partitions: []placement.Partition{partition(0, 500, 0), partition(1, 300, 0), partition(2, 60, 0), partition(3, 40, 0), partition(4, 100, 1)},
-			op:         placement.Operation{Mode: placement.Relieve, DiskLimit: 0.85},
+			op:         placement.Operation{Mode: placement.RelieveDisks, DiskLimit: 0.85},
 			want:       placement.Plan{Assignments: []placement.Assignment{assigned(2, 2)}},
 		},
 		"a full disk cannot be relieved": {
 			brokers:    brokers(2, func(b []placement.Broker) { b[1].Fenced = true }),
 			partitions: []placement.Partition{partition(0, 900, 0)},
-			op:         placement.Operation{Mode: placement.Relieve},
-			want: placement.Plan{Unmet: []placement.Unmet{{Broker: 0, Why: "it stays 90 % full, above the limit of 80 %: " +
+			op:         placement.Operation{Mode: placement.RelieveDisks},
+			want: placement.Plan{Unmet: []placement.UnmetGoal{{Broker: 0, Why: "it stays 90 % full, above the limit of 80 %: " +
 				"none of its replicas that may move fits on another broker in a suitable rack; add disk space or brokers"}}},
 		},
 		"a new broker gets its share": {
@@ -140,7 +140,7 @@ func TestSmallClustersGetExactlyTheExpectedPlan(t *testing.T) {
 			brokers:    brokers(2, func(b []placement.Broker) { b[1].Fenced = true }),
 			partitions: []placement.Partition{partition(0, 100, 0), partition(1, 100, 0)},
 			op:         placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{1, 2}},
-			want: placement.Plan{Unmet: []placement.Unmet{
+			want: placement.Plan{Unmet: []placement.UnmetGoal{
 				{Broker: 1, Why: "it gets no replicas, as it is fenced"},
 				{Broker: 2, Why: "it gets no replicas, as it is not registered"},
 			}},
@@ -175,7 +175,7 @@ func TestInvalidOperationOrInconsistentClusterIsRefused(t *testing.T) {
 		"unknown mode":          {op: placement.Operation{Mode: "all"}, want: `mode "all" is unknown`},
 		"no brokers to remove":  {op: placement.Operation{Mode: placement.RemoveBrokers}, want: "name at least one"},
 		"brokers of a balance":  {op: placement.Operation{Mode: placement.Full, Brokers: []int32{1}}, want: "remove the list of brokers"},
-		"limit in percent":      {op: placement.Operation{Mode: placement.Relieve, DiskLimit: 85}, want: "from 0 to 1"},
+		"limit in percent":      {op: placement.Operation{Mode: placement.RelieveDisks, DiskLimit: 85}, want: "from 0 to 1"},
 		"broker given twice":    {brokers: make([]placement.Broker, 2), op: full, want: "broker 0 is given twice"},
 		"partition given twice": {brokers: brokers(1), partitions: []placement.Partition{partition(0, 1, 0), partition(0, 1, 0)}, op: full, want: "t-0 is given twice"},
 		"no replicas":           {brokers: brokers(1), partitions: []placement.Partition{partition(0, 1)}, op: full, want: "t-0 has no replicas"},

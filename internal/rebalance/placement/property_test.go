@@ -60,12 +60,12 @@ func randomWorld(r *rand.Rand) world {
 			w.op.ExcludedTopics = append(w.op.ExcludedTopics, fmt.Sprintf("t%d", t))
 		}
 	}
-	w.op.Mode = []placement.Mode{placement.Full, placement.Relieve, placement.AddBrokers, placement.RemoveBrokers, placement.RemoveDisks, placement.ChangeReplicas}[r.IntN(6)]
+	w.op.Mode = []placement.Mode{placement.Full, placement.RelieveDisks, placement.AddBrokers, placement.RemoveBrokers, placement.RemoveDisks, placement.ChangeReplicationFactor}[r.IntN(6)]
 	w.forgetRack("3")
 	if w.op.Mode == placement.RemoveDisks {
 		w.op.Disks = randomDisks(r, w.brokers)
 	}
-	if w.op.Mode == placement.ChangeReplicas {
+	if w.op.Mode == placement.ChangeReplicationFactor {
 		w.addFactors(r)
 	}
 	if w.op.Mode == placement.AddBrokers || w.op.Mode == placement.RemoveBrokers {
@@ -79,7 +79,7 @@ func randomWorld(r *rand.Rand) world {
 // forgetRack leaves some brokers without a rack. A lower replication factor takes those for a rack of their own.
 func (w world) forgetRack(rack string) {
 	for i := range w.brokers {
-		if w.brokers[i].Rack == rack && w.op.Mode != placement.ChangeReplicas {
+		if w.brokers[i].Rack == rack && w.op.Mode != placement.ChangeReplicationFactor {
 			w.brokers[i].Rack = ""
 		}
 	}
@@ -109,7 +109,7 @@ func (w world) apply(p placement.Plan) world {
 		for j, id := range a.Replicas {
 			p.LogDirs[j] = stdcmp.Or(a.LogDirs[id], logDir(&before, id))
 		}
-		if w.op.Mode == placement.ChangeReplicas {
+		if w.op.Mode == placement.ChangeReplicationFactor {
 			p.InSync = a.Replicas
 		} else if before.InSync != nil {
 			p.InSync = slices.DeleteFunc(slices.Clone(a.Replicas), func(id int32) bool { return isOutOfSync(&before, id) })
@@ -183,7 +183,7 @@ func TestRandomPlansObeyThePlacementRules(t *testing.T) {
 		after := w.apply(made)
 		for i, p := range after.partitions {
 			before := w.partitions[i].Replicas
-			if slices.Equal(before, p.Replicas) || w.op.Mode == placement.ChangeReplicas {
+			if slices.Equal(before, p.Replicas) || w.op.Mode == placement.ChangeReplicationFactor {
 				continue
 			}
 			w.checkAssignment(t, before, p)

@@ -81,7 +81,7 @@ func isSubsequence(part, whole []int32) bool {
 func TestReplicationFactorChangesObeyThePlacementRules(t *testing.T) {
 	lists, left := 0, 0
 	forRandomWorlds(t, func(t *testing.T, w world, made placement.Plan) {
-		if w.op.Mode != placement.ChangeReplicas {
+		if w.op.Mode != placement.ChangeReplicationFactor {
 			return
 		}
 		after := w.apply(made)
@@ -205,7 +205,7 @@ func TestChangingTheReplicationFactorPicksSuitableBrokersOrReportsWhyItCannot(t 
 		"brokers without a rack are on one rack": {brokers: []placement.Broker{on(0, "", 3), on(1, "", 2), on(2, "", 1)}, partition: held(0), factor: 3, want: []int32{0, 2, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			made, err := placement.Make(tc.brokers, []placement.Partition{tc.partition}, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": tc.factor}})
+			made, err := placement.Make(tc.brokers, []placement.Partition{tc.partition}, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"t": tc.factor}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -242,7 +242,7 @@ func TestHigherReplicationFactorSpreadsNewReplicasOverTheBrokers(t *testing.T) {
 			partitions = append(partitions, p)
 		}
 	}
-	made, err := placement.Make(brokers, partitions, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"a": 2, "b": 2}})
+	made, err := placement.Make(brokers, partitions, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"a": 2, "b": 2}})
 	want := []placement.Assignment{
 		{Topic: "a", Partition: 0, Replicas: []int32{0, 1}}, {Topic: "a", Partition: 1, Replicas: []int32{0, 2}},
 		{Topic: "b", Partition: 0, Replicas: []int32{0, 1}}, {Topic: "b", Partition: 1, Replicas: []int32{0, 2}},
@@ -253,7 +253,7 @@ func TestHigherReplicationFactorSpreadsNewReplicasOverTheBrokers(t *testing.T) {
 }
 
 func TestReplicationFactorChangeIsRefusedIfPlanningWouldTakeMinutes(t *testing.T) {
-	_, err := placement.Make(brokers(5000), []placement.Partition{held(0)}, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": 5000}})
+	_, err := placement.Make(brokers(5000), []placement.Partition{held(0)}, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"t": 5000}})
 	if err == nil || !strings.Contains(err.Error(), "1 partitions on 5000 brokers") {
 		t.Errorf("got %v, want it refused", err)
 	}
@@ -272,7 +272,7 @@ func BenchmarkChangeReplicas(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		made, err := placement.Make(brokers, partitions, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": 3}})
+		made, err := placement.Make(brokers, partitions, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"t": 3}})
 		if err != nil || len(made.Assignments) != size {
 			b.Fatalf("%d of %d partitions are changed: %v", len(made.Assignments), size, err)
 		}

@@ -13,7 +13,7 @@ import (
 
 // addScope chooses or excludes some topics and brokers.
 func (w *world) addScope(r *rand.Rand) {
-	if w.op.Mode == placement.ChangeReplicas {
+	if w.op.Mode == placement.ChangeReplicationFactor {
 		w.op = placement.Operation{Mode: placement.MoveTopics}
 	}
 	all := w.op.Mode == placement.MoveTopics

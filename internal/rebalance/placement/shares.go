@@ -43,7 +43,7 @@ func (p *planner) computeBrokerShares() {
 	// Disk usage is measured in units of meanBytes. The mean usage is therefore 1, unless meanBytes was raised to its
 	// minimum.
 	p.meanUsage = bytes / brokerCount / p.meanBytes
-	p.desiredDeviation = max(p.op.Deviation, ignoredBytes/p.meanBytes)
+	p.desiredDeviation = max(p.op.TargetDiskDeviation, ignoredBytes/p.meanBytes)
 	p.meanReplicas = float64(max(1, p.replicas)) / brokerCount
 	p.meanLeaders = float64(len(p.partitions)) / max(1, leaderBrokers)
 	// Crowding is the cost of a broker holding too many replicas of one topic (crowding.go).

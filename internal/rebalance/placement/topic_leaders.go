@@ -54,7 +54,7 @@ func (p *planner) topicsToSpread() []*topic {
 	var out []*topic
 	for i := range p.topics {
 		t := &p.topics[i]
-		if p.hasLeaderSkew(t) && (p.op.Mode != Relieve || t.hasMoves()) {
+		if p.hasLeaderSkew(t) && (p.op.Mode != RelieveDisks || t.hasMoves()) {
 			out = append(out, t)
 		}
 	}
@@ -283,7 +283,7 @@ func (p *planner) replicaToReplace(part *partition, to int32) int {
 	bestIsCopy := false
 	for i, from := range part.target {
 		isCopy := !p.isCurrentReplica(part, from)
-		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy ||
+		if !p.mayMove(part, i) || p.op.Mode == RelieveDisks && !isCopy ||
 			p.otherReplicasInRack(part, i, p.brokers[to].rack) > p.otherReplicasInRack(part, i, p.brokers[from].rack) {
 			continue
 		}

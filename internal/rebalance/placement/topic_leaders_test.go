@@ -150,12 +150,12 @@ func skewedWorld(r *rand.Rand) world {
 			w.op.ExcludedTopics = append(w.op.ExcludedTopics, fmt.Sprint("t", t))
 		}
 	}
-	switch w.op.Mode = []placement.Mode{placement.Full, placement.Relieve, placement.AddBrokers, placement.RemoveBrokers}[r.IntN(4)]; w.op.Mode {
+	switch w.op.Mode = []placement.Mode{placement.Full, placement.RelieveDisks, placement.AddBrokers, placement.RemoveBrokers}[r.IntN(4)]; w.op.Mode {
 	case placement.AddBrokers, placement.RemoveBrokers:
 		for _, b := range r.Perm(count)[:1+r.IntN(count/2)] {
 			w.op.Brokers = append(w.op.Brokers, int32(b))
 		}
-	case placement.Relieve:
+	case placement.RelieveDisks:
 		w.brokers[0].Other = w.brokers[0].Capacity
 	default:
 	}
@@ -185,7 +185,7 @@ func (w world) couldGet(b placement.Broker, p placement.Partition, planned []int
 		return false
 	}
 	for i, id := range planned {
-		if (w.op.Mode == placement.RemoveBrokers || w.op.Mode == placement.Relieve) && slices.Contains(p.Replicas, id) {
+		if (w.op.Mode == placement.RemoveBrokers || w.op.Mode == placement.RelieveDisks) && slices.Contains(p.Replicas, id) {
 			continue
 		}
 		other := slices.Clone(planned)
@@ -238,7 +238,7 @@ func TestLeadersOfEachTopicAreSpreadWhereverThatIsPossible(t *testing.T) {
 		staying := len(slices.DeleteFunc(slices.Clone(w.brokers), func(b placement.Broker) bool { return w.leaves(b.ID) }))
 		_, leaders := after.held()
 		for topic, led := range leaders {
-			if w.op.Mode == placement.Relieve && !slices.ContainsFunc(made.Assignments, func(a placement.Assignment) bool { return a.Topic == topic }) {
+			if w.op.Mode == placement.RelieveDisks && !slices.ContainsFunc(made.Assignments, func(a placement.Assignment) bool { return a.Topic == topic }) {
 				continue
 			}
 			most, excess := (len(candidates[topic])+staying-1)/staying+1, 0

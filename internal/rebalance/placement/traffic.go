@@ -1,7 +1,7 @@
 package placement
 
-// TrafficAim is the traffic limit that a plan tries to keep each broker below, as a multiple of the mean of all brokers.
-const TrafficAim = 1.05
+// TargetMaxTrafficRatio is the traffic limit that a plan tries to keep each broker below, as a multiple of the mean of all brokers.
+const TargetMaxTrafficRatio = 1.05
 
 // Traffic is the traffic of a broker in bytes per second.
 type Traffic struct {
@@ -31,10 +31,10 @@ func (t *Traffic) Add(other Traffic, sign float64) {
 	t.Out += sign * other.Out
 }
 
-// Hot is a partition whose traffic alone puts its leader above TrafficAim, so no placement can balance it.
-type Hot struct {
+// HotPartition is a partition whose traffic alone puts its leader above TargetMaxTrafficRatio, so no placement can balance it.
+type HotPartition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// Times is the traffic that the partition puts on its leader, as a multiple of the mean of the brokers.
-	Times float64 `json:"times"`
+	// RatioToMean is the traffic that the partition puts on its leader, as a multiple of the mean of the brokers.
+	RatioToMean float64 `json:"times"`
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Traffic justifies a
-	// plan only if it exceeds TrafficAim by more than this fraction. So a broker needs about 1.1 times the mean traffic.
+	// plan only if it exceeds TargetMaxTrafficRatio by more than this fraction. So a broker needs about 1.1 times the mean traffic.
 	measurementNoise = 0.045
 	// desiredCountDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
 	// mean. A deviation of up to countTolerance times as much does not justify a plan.

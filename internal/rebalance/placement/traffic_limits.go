@@ -77,8 +77,8 @@ func (p *planner) clusterTraffic() (sum, mean rates) {
 	return sum, mean
 }
 
-// hotPartitions returns the partitions whose traffic alone puts their leader above TrafficAim.
-func (p *planner) hotPartitions() (out []Hot) {
+// hotPartitions returns the partitions whose traffic alone puts their leader above TargetMaxTrafficRatio.
+func (p *planner) hotPartitions() (out []HotPartition) {
 	if !p.balancesTraffic() {
 		return nil
 	}
@@ -86,18 +86,18 @@ func (p *planner) hotPartitions() (out []Hot) {
 	for i := range p.partitions {
 		part := &p.partitions[i]
 		traffic := part.leaderRates()
-		if ratio := max(traffic[leaderBytesIn]/mean[leaderBytesIn], traffic[bytesOut]/mean[bytesOut]); ratio > TrafficAim {
-			out = append(out, Hot{Topic: part.current.Topic, Partition: part.current.ID, Times: ratio})
+		if ratio := max(traffic[leaderBytesIn]/mean[leaderBytesIn], traffic[bytesOut]/mean[bytesOut]); ratio > TargetMaxTrafficRatio {
+			out = append(out, HotPartition{Topic: part.current.Topic, Partition: part.current.ID, RatioToMean: ratio})
 		}
 	}
-	slices.SortFunc(out, func(a, b Hot) int {
-		return cmp.Or(cmp.Compare(b.Times, a.Times), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	slices.SortFunc(out, func(a, b HotPartition) int {
+		return cmp.Or(cmp.Compare(b.RatioToMean, a.RatioToMean), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	return out
 }
 
 // setTrafficLimits converts all traffic to multiples of the mean, and sets the limit of each broker. The limit is normally
-// TrafficAim, 1.05 times the mean. Where TrafficAim is clearly unreachable, the limit is higher, because chasing an
+// TargetMaxTrafficRatio, 1.05 times the mean. Where TargetMaxTrafficRatio is clearly unreachable, the limit is higher, because chasing an
 // unreachable limit would copy much data for nothing.
 func (s *trafficSearch) setTrafficLimits() {
 	sum, mean := s.clusterTraffic()
@@ -111,7 +111,7 @@ func (s *trafficSearch) setTrafficLimits() {
 	commonLimit := s.markHotAndLimitOtherBrokers(relativeToMean(sum))
 	maxTraffic := s.maxPossibleTraffic()
 	for k := range commonLimit {
-		commonLimit[k] = max(TrafficAim, commonLimit[k], (1+unavoidableSlack)*lowestPossiblePeak(maxTraffic, k, sum[k]/mean[k]))
+		commonLimit[k] = max(TargetMaxTrafficRatio, commonLimit[k], (1+unavoidableSlack)*lowestPossiblePeak(maxTraffic, k, sum[k]/mean[k]))
 		// Count a hot partition as if its traffic were just below the limit, so that it does not raise the limits of other
 		// brokers.
 		for i := range s.partitionLoads {
@@ -130,7 +130,7 @@ func (s *trafficSearch) setTrafficLimits() {
 // else, and returns the limit for the other brokers, which share the remaining traffic. The caller passes the cluster's total
 // traffic as remainingTraffic.
 //
-// This limit can exceed TrafficAim. For example, a partition with many consumers uses up its leader's outgoing traffic. That
+// This limit can exceed TargetMaxTrafficRatio. For example, a partition with many consumers uses up its leader's outgoing traffic. That
 // broker can lead nothing else, so the other brokers have to take more than the mean of the producer traffic.
 func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (limit rates) {
 	var hottest rates
@@ -138,7 +138,7 @@ func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (lim
 	brokers := max(remainingTraffic[leaderBytesIn], remainingTraffic[bytesOut])
 	for i := range s.partitionLoads {
 		// trafficLimitMargin is 0.02, so a partition is hot from 1.03 times the mean broker's traffic.
-		if traffic := &s.partitionLoads[i].rates; max(traffic[leaderBytesIn], traffic[bytesOut]) > TrafficAim-trafficLimitMargin {
+		if traffic := &s.partitionLoads[i].rates; max(traffic[leaderBytesIn], traffic[bytesOut]) > TargetMaxTrafficRatio-trafficLimitMargin {
 			remainingTraffic.add(traffic, -1)
 			s.partitionLoads[i].hot = true
 			hottest = rates{0, max(hottest[leaderBytesIn], traffic[leaderBytesIn]), max(hottest[bytesOut], traffic[bytesOut])}
@@ -147,7 +147,7 @@ func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (lim
 	}
 	for k := leaderBytesIn; k <= bytesOut; k++ {
 		mean := remainingTraffic[k] / max(1, brokers)
-		limit[k] = max((1+unavoidableSlack/2)*mean, min(TrafficAim*mean, hottest[k]))
+		limit[k] = max((1+unavoidableSlack/2)*mean, min(TargetMaxTrafficRatio*mean, hottest[k]))
 	}
 	return limit
 }

@@ -68,7 +68,7 @@ func TestBalancingTrafficMovesReplicasOnlyIfLeaderChangesAreNotEnough(t *testing
 		"by other leaders, where that is enough": {busyWorld(3, 3, 12, placement.Full), placement.Traffic{In: 12, LeaderIn: 4, Out: 12}, false},
 		"by copies, with one replica":            {busyWorld(3, 1, 6, placement.Full), placement.Traffic{In: 2, LeaderIn: 2, Out: 2}, true},
 		"by both, with its followers":            {busyWorld(6, 2, 12, placement.Full), placement.Traffic{In: 4, LeaderIn: 2, Out: 4}, true},
-		"as far as leaders can, if asked":        {busyWorld(6, 2, 12, placement.Leaders), placement.Traffic{In: 12, LeaderIn: 6, Out: 12}, false},
+		"as far as leaders can, if asked":        {busyWorld(6, 2, 12, placement.BalanceLeaders), placement.Traffic{In: 12, LeaderIn: 6, Out: 12}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, after := c.world.planned(t)
@@ -84,7 +84,7 @@ func TestMeasurementNoiseCausesNoMovesInABalancedCluster(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 150 {
 		count, factor, each := 3+r.IntN(4), 1+r.IntN(3), 1+r.IntN(20)
-		w := busyWorld(count, factor, each, []placement.Mode{placement.Full, placement.Leaders}[r.IntN(2)])
+		w := busyWorld(count, factor, each, []placement.Mode{placement.Full, placement.BalanceLeaders}[r.IntN(2)])
 		sample := func() {
 			for i := 0; i < len(w.partitions); i += count {
 				rate := mb * (0.98 + 0.04*r.Float64())
@@ -117,10 +117,10 @@ func TestBusyPartitionsAreSwappedIfNoSingleMoveHelps(t *testing.T) {
 }
 
 func TestOneHotPartitionDoesNotPreventBalancingTheOtherBrokers(t *testing.T) {
-	w := busyWorld(4, 4, 12, placement.Leaders)
+	w := busyWorld(4, 4, 12, placement.BalanceLeaders)
 	w.partitions[1].BytesIn, w.partitions[1].BytesOut = 12*mb, 12*mb
 	made, _ := w.planned(t)
-	if diff := cmp.Diff([]placement.Hot{{Topic: "t", Partition: 1, Times: 2}}, made.Hot); diff != "" {
+	if diff := cmp.Diff([]placement.HotPartition{{Topic: "t", Partition: 1, RatioToMean: 2}}, made.Hot); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	after := w.apply(made)
@@ -143,7 +143,7 @@ func TestNegligibleTrafficCausesNoMoves(t *testing.T) {
 }
 
 func TestBrokerGetsNoBusyLeadersWhenOtherPartitionsAlreadyLoadIt(t *testing.T) {
-	w := busyWorld(3, 3, 12, placement.Leaders)
+	w := busyWorld(3, 3, 12, placement.BalanceLeaders)
 	w.brokers[1].Unplanned = placement.ReplicaTraffic(6*mb, 6*mb, 3, true)
 	_, after := w.planned(t)
 	if after.busiest().LeaderIn != 6 || slices.ContainsFunc(after.partitions, func(p placement.Partition) bool { return p.BytesIn > 0 && p.Replicas[0] == 1 }) {

@@ -19,12 +19,12 @@ func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerL
 	loads := partitionLoads(s)
 	// Start by treating every broker as unregistered. The next loop corrects that for the registered brokers.
 	for _, b := range loads {
-		b.Closed = becauseUnregistered
+		b.WhyNoNewReplicas = becauseUnregistered
 	}
 	for i := range s.Brokers {
 		b := loads.broker(s.Brokers[i].ID)
 		b.Rack = s.Brokers[i].Rack
-		b.Closed = s.Brokers[i].explainNoNewReplicas()
+		b.WhyNoNewReplicas = s.Brokers[i].explainNoNewReplicas()
 		b.Demoted = s.Brokers[i].endsUpDemoted(op)
 		// The used disk space normally replaces the sum of the replica sizes. A broker on a shared disk keeps that sum,
 		// because the disk's usage says nothing about one broker, and moves between the sharing brokers do not change it.

@@ -90,16 +90,16 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		out[i] = placement.Broker{
-			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.Why, Remedy: b.Remedy,
+			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.CordonReason, Remedy: b.CordonRemedy,
 			Demoted: b.Demoted, Unplanned: unplannableTraffic[b.ID],
 		}
-		if b.Why == "" && b.Unread != "" {
+		if b.CordonReason == "" && b.DiskReadError != "" {
 			// The planner's Why is a phrase that describes the broker in messages, as in "broker 3 is of unknown disk size".
-			out[i].Why = "of unknown disk size: " + b.Unread
+			out[i].Why = "of unknown disk size: " + b.DiskReadError
 		}
 		// A broker that did not answer gets no replicas, because its capacity is unknown.
 		total, used, known := b.Capacity()
-		if !known || b.Unread != "" {
+		if !known || b.DiskReadError != "" {
 			continue
 		}
 		brokerDisk := diskID{b.ID, wholeBroker}

@@ -18,8 +18,8 @@ type FileKind int
 const (
 	UnknownFile FileKind = iota
 	SnapshotFile
-	// PlanFile is a plan that ReadGiven accepts: the output of the CLI with -o json, or a reassignment in Kafka's format.
-	PlanFile
+	// UserPlanFile is a plan that ReadUserPlan accepts: the output of the CLI with -o json, or a reassignment in Kafka's format.
+	UserPlanFile
 	// StoredPlanFile is a proposal in the binary format of Encode, which the CLI saves so that it can resume a rebalance.
 	StoredPlanFile
 	// StreamFile is the output of -o jsonl.
@@ -32,7 +32,7 @@ func (k FileKind) Advice() string {
 	switch k {
 	case SnapshotFile:
 		return "it is a snapshot; give it with --from-snapshot"
-	case PlanFile:
+	case UserPlanFile:
 		return "it is a plan to review; give it with --execute"
 	case StoredPlanFile:
 		return "it is the plan of an interrupted rebalance; give it with --plan"
@@ -49,18 +49,18 @@ func KindOf(data []byte) FileKind {
 	if len(data) > 1 && data[0] < '\t' && data[1] == 0x1f {
 		return StoredPlanFile
 	}
-	text := textfile.Plain(data)
+	text := textfile.ToUTF8(data)
 	keys := topLevelKeys(text)
 	hasAnyKey := func(names ...string) bool {
 		return slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(names, key) })
 	}
 	switch {
 	case hasAnyKey("steps", "madeat", "operation"):
-		return PlanFile
+		return UserPlanFile
 	case hasAnyKey("brokers") && hasAnyKey("clusterid"):
 		return SnapshotFile
 	case hasAnyKey("partitions"), len(keys) == 0 && bytes.Contains(text, []byte(proposedHeading)):
-		return PlanFile
+		return UserPlanFile
 	case hasAnyKey("type") && hasAnyKey("plan", "outcome"):
 		return StreamFile
 	}

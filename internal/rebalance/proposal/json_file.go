@@ -24,7 +24,7 @@ import (
 // readText reads a file of at most limit bytes. It converts UTF-16 to UTF-8, and removes byte order marks.
 func readText(r io.Reader, limit int64) ([]byte, error) {
 	data, err := readUpTo(r, limit)
-	return textfile.Plain(data), err
+	return textfile.ToUTF8(data), err
 }
 
 // readUpTo reads all of r, and fails if there are more than limit bytes. If r is a file whose size is known to be too

@@ -37,7 +37,7 @@ func TestBrokerRemovalWorksOnKafka3WhenABrokerIsDown(t *testing.T) {
 				if err != nil || len(p.Steps) != 1 || !slices.Equal(slices.Sorted(slices.Values(p.Steps[0].To)), test.want) {
 					t.Fatalf("got %+v, %v", p, err)
 				}
-				if b := p.Brokers[3]; b.Closed != "it is down" || b.Before.Replicas != 1 || b.Rack != "" {
+				if b := p.Brokers[3]; b.WhyNoNewReplicas != "it is down" || b.Before.Replicas != 1 || b.Rack != "" {
 					t.Errorf("broker 3 is %+v", b)
 				}
 				if warnings := strings.Join(p.Warnings(), "\n"); !strings.Contains(warnings, "No rack is known for broker 3") {

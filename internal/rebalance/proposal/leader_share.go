@@ -18,17 +18,17 @@ type LeaderShare struct {
 	// Current counts the partitions that have the broker as their preferred leader. A partition that is being reassigned
 	// counts for its current leader instead.
 	Current int
-	// Reachable is how many partitions the broker could lead if replicas were reordered now, up to the even share. It is
+	// Achievable is how many partitions the broker could lead if replicas were reordered now, up to the even share. It is
 	// never less than Current.
-	Reachable int
+	Achievable int
 	// AfterReassignments is what Reachable would be if the reassignments in flight had ended.
 	AfterReassignments int
 	// WithoutCordons is what Reachable would be if no replica were on a cordoned or unregistered broker.
 	WithoutCordons int
 }
 
-// FallsShortOf reports whether Current is clearly less than the given number of partitions.
-func (s LeaderShare) FallsShortOf(share int) bool { return s.Current < minLeaders(share) }
+// LeadsFewerThan reports whether Current is clearly less than the given number of partitions.
+func (s LeaderShare) LeadsFewerThan(share int) bool { return s.Current < minLeaders(share) }
 
 // minLeaders returns how many partitions a broker must lead to count as having reached a share: nine tenths of the share. A
 // topic that is created during a promotion raises the share, and this tolerance keeps that from failing the promotion.
@@ -122,7 +122,7 @@ func (c *leaderCounts) couldTakeOver(p *countedPartition, id int32) bool {
 func (c *leaderCounts) shareOf(id int32) LeaderShare {
 	return LeaderShare{
 		Current:            c.byBroker[id],
-		Reachable:          c.achievableLeaderCount(id, noObstacle),
+		Achievable:         c.achievableLeaderCount(id, noObstacle),
 		AfterReassignments: c.achievableLeaderCount(id, reassignmentInFlight),
 		WithoutCordons:     c.achievableLeaderCount(id, replicaOnCordonedBroker),
 	}

@@ -57,7 +57,7 @@ func (p *PartitionSnapshot) isElectionRequestedBy(op placement.Operation) bool {
 	case placement.PromoteBrokers:
 		return slices.Contains(op.Brokers, p.Replicas[0])
 	default:
-		return op.Mode == placement.Full || op.Mode == placement.Leaders
+		return op.Mode == placement.Full || op.Mode == placement.BalanceLeaders
 	}
 }
 

@@ -34,8 +34,8 @@ type Kafka interface {
 type ObserveOptions struct {
 	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
-	// Cordons are brokers that should get no new replicas, in addition to the brokers that are cordoned in Kafka.
-	Cordons map[int32]bool
+	// Excluded are brokers that should get no new replicas, in addition to the brokers that are cordoned in Kafka.
+	Excluded map[int32]bool
 	// Demoted are brokers that should lead no partitions, in addition to the brokers whose config in Kafka marks them as
 	// demoted.
 	Demoted map[int32]bool
@@ -45,7 +45,7 @@ type ObserveOptions struct {
 
 // Observe reads everything that a rebalance is planned from. The number of requests does not depend on the number of
 // topics, and each running broker gets up to three. If a broker does not answer, Observe still succeeds, and puts the error
-// into BrokerSnapshot.Unread. If a permission is missing, Observe fails.
+// into BrokerSnapshot.DiskReadError. If a permission is missing, Observe fails.
 func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, error) {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -55,7 +55,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := view.Current() // fails if the metadata could not be read or is stale
+	partitions, err := view.FreshPartitions() // fails if the metadata could not be read or is stale
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	}
 	// Kafka 3 does not list stopped brokers, so find them in the assignments of the partitions.
 	registration := view.Registration.WithStopped(partitions)
-	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, OnlyRunning: registration.OnlyRunning}
+	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, ListsOnlyRunningBrokers: registration.OnlyRunning}
 	locations := newReplicaLocations(partitions)
 	s.Throttles.Replicas = map[string]observed.ThrottledReplicas{}
 	if !opts.WithoutThrottles {
@@ -78,7 +78,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
 	}
 	s.Throttles.Rates = map[int32]observed.ThrottleRates{}
-	answers := observed.AskEach(registration.Brokers, func(b observed.Broker) brokerAnswers { return askBroker(ctx, kafka, b, opts) })
+	answers := observed.MapConcurrently(registration.Brokers, func(b observed.Broker) brokerAnswers { return askBroker(ctx, kafka, b, opts) })
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("read the disks of %d brokers: %w", len(registration.Brokers), err)
 	}
@@ -95,7 +95,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		if answer.rates != (observed.ThrottleRates{}) {
 			s.Throttles.Rates[b.ID] = answer.rates
 		}
-		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, answer.err, opts.Cordons[b.ID]))
+		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, answer.err, opts.Excluded[b.ID]))
 	}
 	s.setDemoted(cluster, opts.Demoted)
 	s.Partitions = locations.snapshots()
@@ -175,9 +175,9 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, readErr error, 
 	out.Cordoned = cordoned
 	switch {
 	case readErr != nil:
-		out.Unread = readErr.Error()
+		out.DiskReadError = readErr.Error()
 	case !b.Fenced && !hasOnlineLogDir:
-		out.Unread = fmt.Sprintf("none of its %d log directories is online", len(dirs))
+		out.DiskReadError = fmt.Sprintf("none of its %d log directories is online", len(dirs))
 	}
 	return out
 }

@@ -114,7 +114,7 @@ func TestObserveBuildsASnapshotOfTheCluster(t *testing.T) {
 			"b": observed.Known(observed.ThrottledReplicas{}),
 		},
 	}
-	got, err := proposal.Observe(t.Context(), kafka, proposal.ObserveOptions{Clock: testingclock.NewFakePassiveClock(now), Cordons: map[int32]bool{1: true}})
+	got, err := proposal.Observe(t.Context(), kafka, proposal.ObserveOptions{Clock: testingclock.NewFakePassiveClock(now), Excluded: map[int32]bool{1: true}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func TestObserveBuildsASnapshotOfTheCluster(t *testing.T) {
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, Rack: "x", LogDirs: []proposal.LogDir{{Path: "/0", Total: 1000, Usable: 900}, {Path: "/1", Total: 1000, Usable: 800}}},
 			{ID: 1, Excluded: true, LogDirs: []proposal.LogDir{{Path: "/", Total: -1, Usable: -1}}},
-			{ID: 2, Unread: "connection refused"},
+			{ID: 2, DiskReadError: "connection refused"},
 			{ID: 3, Fenced: true},
 			{ID: 4, Cordoned: true, LogDirs: []proposal.LogDir{{Path: "/", Total: 1000, Usable: 1000, Cordoned: true}}},
 		},
@@ -149,7 +149,7 @@ func TestObserveBuildsASnapshotOfTheCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got.Counted = true
+	got.HasPartitionCount = true
 	if diff := cmp.Diff(got, read); diff != "" {
 		t.Errorf("read from a file (-want +got):\n%s", diff)
 	}

@@ -28,8 +28,8 @@ const maxListedPartitions = 3
 
 // Duration returns the minimum time that copying the replicas takes if each broker transfers rate bytes per second.
 func (p *Proposal) Duration(rate int64) time.Duration {
-	estimate := time.Duration(float64(p.Busiest()) / float64(max(1, rate)) * float64(time.Second))
-	if p.Busiest() > 0 {
+	estimate := time.Duration(float64(p.MaxBytesPerBroker()) / float64(max(1, rate)) * float64(time.Second))
+	if p.MaxBytesPerBroker() > 0 {
 		estimate = max(estimate, time.Second) // not "0s"
 	}
 	return estimate
@@ -50,15 +50,15 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	p.writeTraffic(&out)
 	p.writeCanceledReassignments(&out)
 	switch copied := p.Bytes(); {
-	case len(p.Steps) == 0 && len(p.Replaces) > 0:
+	case len(p.Steps) == 0 && len(p.ReassignmentsToCancel) > 0:
 		writeParagraph(&out, "", "Nothing else changes.")
 	case len(p.Steps) == 0:
 		writeParagraph(&out, "", "Nothing moves.")
-	case copied == 0 && p.Within() == 0:
+	case copied == 0 && p.BytesBetweenLogDirs() == 0:
 		writeParagraph(&out, "", words.Count(len(p.Steps), "partition")+" to change, nothing to copy.")
 	case copied == 0:
 		writeParagraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.",
-			words.Count(len(p.Steps), "partition"), words.Size(p.Within())))
+			words.Count(len(p.Steps), "partition"), words.Size(p.BytesBetweenLogDirs())))
 	default:
 		writeParagraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
 			words.Count(len(p.Steps), "partition"), words.Size(copied), duration.HumanDuration(p.Duration(rate)), words.Size(rate)))
@@ -73,10 +73,10 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 		fmt.Fprintf(&out, "\n%s cannot be changed as requested:\n", words.Count(len(p.LeftOut), "partition"))
 		out.WriteString(Reasons(p.LeftOut))
 	}
-	if len(p.Unmet) > 0 {
+	if len(p.UnmetGoals) > 0 {
 		out.WriteString("\n")
 	}
-	for _, u := range p.Unmet {
+	for _, u := range p.UnmetGoals {
 		writeParagraph(&out, "", fmt.Sprintf("Broker %d: %s", u.Broker, u.Why))
 	}
 	_, err := io.WriteString(w, out.String())
@@ -87,7 +87,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 func Title(op placement.Operation) string {
 	title := describeMode(op)
 	scope := op.Scope
-	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics && op.Mode != placement.ChangeReplicas {
+	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics && op.Mode != placement.ChangeReplicationFactor {
 		title += "; only " + describeTopics(scope.Topics)
 	}
 	if len(scope.ExcludedTopics) > 0 {
@@ -109,7 +109,7 @@ func describeTopics(entries []string) string {
 	if len(entries) == 1 && !placement.IsTopicName(entries[0]) {
 		return "topics " + words.Printable(entries[0])
 	}
-	return words.Printable(words.Named("topic", entries, maxTopicsInTitle))
+	return words.Printable(words.NounWithNames("topic", entries, maxTopicsInTitle))
 }
 
 func describeMode(op placement.Operation) string {
@@ -120,22 +120,22 @@ func describeMode(op placement.Operation) string {
 		return "move all replicas off " + words.Brokers(op.Brokers, words.All)
 	case placement.AddBrokers:
 		return "give their share of replicas to " + words.Brokers(op.Brokers, words.All)
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		if factors := slices.Compact(slices.Sorted(maps.Values(op.Factors))); len(factors) == 1 && len(op.Scope.Topics) > 0 {
 			return fmt.Sprintf("change the replication factor of %s to %d", describeTopics(op.Scope.Topics), factors[0])
 		}
 		return "change the replication factors of " + words.Count(len(op.Factors), "topic")
 	case placement.RemoveDisks:
 		return "move all replicas out of " + describeLogDirs(op.Disks)
-	case placement.Leaders:
+	case placement.BalanceLeaders:
 		return "balance the leaders"
 	case placement.DemoteBrokers:
 		return "move all leadership off " + words.Brokers(op.Brokers, words.All)
 	case placement.PromoteBrokers:
 		return "give leadership back to " + words.Brokers(op.Brokers, words.All)
-	case placement.Assigned:
+	case placement.UserAssignment:
 		return "move replicas as a file assigns them"
-	case placement.Relieve:
+	case placement.RelieveDisks:
 		return fmt.Sprintf("bring disks below %.3g%%", 100*cmp.Or(op.DiskLimit, placement.DefaultDiskLimit))
 	default:
 		return "balance all brokers"
@@ -150,8 +150,8 @@ func describeLogDirs(disks map[int32][]string) string {
 	return strings.Join(dirs, ", ")
 }
 
-// Within returns how many bytes move between log directories of the same broker.
-func (p *Proposal) Within() int64 {
+// BytesBetweenLogDirs returns how many bytes move between log directories of the same broker.
+func (p *Proposal) BytesBetweenLogDirs() int64 {
 	var sum int64
 	for i := range p.Steps {
 		for id := range p.Steps[i].LogDirs {
@@ -175,7 +175,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 		incoming := "-"
 		if b.Incoming > 0 {
 			incoming = words.Size(b.Incoming)
-		} else if b.Closed == becauseOutOfScope {
+		} else if b.WhyNoNewReplicas == becauseOutOfScope {
 			incoming = "excluded"
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, words.Line(shortenRack(cmp.Or(b.Rack, "-"))), used,
@@ -189,8 +189,8 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 func (p *Proposal) writeUnavailableBrokers(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Closed != "" && b.Closed != becauseOutOfScope && !p.removes(b.ID) {
-			writeParagraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
+		if b.WhyNoNewReplicas != "" && b.WhyNoNewReplicas != becauseOutOfScope && !p.removes(b.ID) {
+			writeParagraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.WhyNoNewReplicas))
 		}
 	}
 }

@@ -27,15 +27,15 @@ func TestProposalIsWrittenAsATable(t *testing.T) {
 				Brokers: []proposal.Broker{
 					{ID: 0, Rack: "eu-west-1a", Capacity: 2000 * gb, Before: load(900, 12040, 4000), After: load(1200, 18000, 6000), Incoming: 300 * gb, Outgoing: 450 * gb},
 					{ID: 3, Rack: "projects/long/eu-west-1b", Capacity: 2000 * gb, Before: load(900, 12040, 4000), After: load(3, 7, 0)},
-					{ID: 4, Before: load(900, 1, 0), After: load(0, 0, 0), Closed: "it is cordoned"},
-					{ID: 5, Capacity: gb, Closed: "it is down"},
+					{ID: 4, Before: load(900, 1, 0), After: load(0, 0, 0), WhyNoNewReplicas: "it is cordoned"},
+					{ID: 5, Capacity: gb, WhyNoNewReplicas: "it is down"},
 				},
 				LeftOut: []placement.LeftOut{
 					{Topic: "a", Partition: 1, Why: "it is being reassigned already"},
 					{Topic: "orders", Why: noRoom}, {Topic: "orders", Partition: 1, Why: noRoom},
 					{Topic: "orders", Partition: 2, Why: noRoom}, {Topic: "orders", Partition: 3, Why: noRoom},
 				},
-				Unmet: []placement.Unmet{{Broker: 7, Why: "it gets no replicas, as it is fenced"}},
+				UnmetGoals: []placement.UnmetGoal{{Broker: 7, Why: "it gets no replicas, as it is fenced"}},
 			},
 			want: `
 Cluster 5L6g3nShT-eMCtK--X86sw: move all replicas off brokers 3, 4
@@ -59,7 +59,7 @@ Broker 7: it gets no replicas, as it is fenced
 `,
 		},
 		"nothing to do": {
-			p: &proposal.Proposal{ClusterID: "x", Operation: placement.Operation{Mode: placement.Relieve, DiskLimit: 0.85}},
+			p: &proposal.Proposal{ClusterID: "x", Operation: placement.Operation{Mode: placement.RelieveDisks, DiskLimit: 0.85}},
 			want: `
 Cluster x: bring disks below 85%
 

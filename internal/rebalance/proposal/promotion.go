@@ -129,12 +129,12 @@ func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
 }
 
 // canTakeTraffic reports whether a broker can take the traffic of one more partition. It can if the partition is idle, or
-// if the broker stays within placement.TrafficAim times the mean. With lastResort, the broker may exceed that limit if it
+// if the broker stays within placement.TargetMaxTrafficRatio times the mean. With lastResort, the broker may exceed that limit if it
 // would otherwise have neither its share of the leaders nor its share of the traffic.
 func (pr *promotion) canTakeTraffic(p *countedPartition, id int32, lastResort bool) bool {
 	after := pr.loads.broker(id).After.Traffic
 	after.Add(p.leaderTraffic(), 1)
-	if pr.relativeTraffic(p) <= idleTrafficRatio || ratioToMean(after, pr.meanTraffic) <= placement.TrafficAim {
+	if pr.relativeTraffic(p) <= idleTrafficRatio || ratioToMean(after, pr.meanTraffic) <= placement.TargetMaxTrafficRatio {
 		return true
 	}
 	leadsTooFewPartitions := pr.byBroker[id] < minLeaders(pr.evenShare)
@@ -155,7 +155,7 @@ func (pr *promotion) setLeader(p *countedPartition, id int32) {
 	if target[0] != id {
 		followers := brokerids.Without(p.Replicas, []int32{id})
 		target = slices.Concat([]int32{id}, brokerids.Without(followers, pr.demotedBrokers),
-			brokerids.Both(followers, pr.demotedBrokers))
+			brokerids.Intersection(followers, pr.demotedBrokers))
 	}
 	pr.loads.apply(&Step{From: p.Replicas, To: target}, &before)
 	pr.targets[p.PartitionSnapshot] = target
@@ -183,7 +183,7 @@ func (pr *promotion) partitionsToWaitFor(op placement.Operation) (out []placemen
 	for _, id := range pr.promotedBrokers {
 		// Compare how many partitions the broker leads with how many it could lead once the reassignments have ended.
 		share := pr.shareOf(id)
-		if share.FallsShortOf(share.AfterReassignments) && !pr.reachesTrafficRatio(id, acceptedTrafficRatio) {
+		if share.LeadsFewerThan(share.AfterReassignments) && !pr.reachesTrafficRatio(id, acceptedTrafficRatio) {
 			waitingBrokers = append(waitingBrokers, id)
 		}
 	}
@@ -223,9 +223,9 @@ func ratioToMean(traffic, mean placement.Traffic) float64 {
 	return max(traffic.LeaderIn/max(1, mean.LeaderIn), traffic.Out/max(1, mean.Out))
 }
 
-// WithTrafficShare returns the brokers that carry their share of the traffic once the proposal is done, which means at
+// BrokersWithFairTraffic returns the brokers that carry their share of the traffic once the proposal is done, which means at
 // least acceptedTrafficRatio times the mean.
-func (p *Proposal) WithTrafficShare() (ids []int32) {
+func (p *Proposal) BrokersWithFairTraffic() (ids []int32) {
 	mean := p.meanLeaderTraffic()
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; ratioToMean(b.After.Traffic, mean) >= acceptedTrafficRatio {
@@ -240,7 +240,7 @@ func (p *Proposal) WithTrafficShare() (ids []int32) {
 // record which.
 func (p *Proposal) PossiblyCordoned() (ids []int32) {
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != becauseBrokerIsDown && b.Closed != becauseOutOfScope {
+		if b := &p.Brokers[i]; b.WhyNoNewReplicas != "" && b.WhyNoNewReplicas != becauseBrokerIsDown && b.WhyNoNewReplicas != becauseOutOfScope {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -26,19 +26,19 @@ type Proposal struct {
 	Operation placement.Operation `json:"operation"`
 	// Steps has at most one step for each partition, sorted by topic and partition.
 	Steps []Step `json:"steps"`
-	// Replaces are the reassignments in progress that the sluice CLI cancels before it executes the steps. Encode leaves
+	// ReassignmentsToCancel are the reassignments in progress that the sluice CLI cancels before it executes the steps. Encode leaves
 	// them out, because they are already canceled when a proposal is stored.
-	Replaces []Step `json:"replaces,omitempty"`
+	ReassignmentsToCancel []Step `json:"replaces,omitempty"`
 	// LeftOut lists the partitions that cannot be changed as requested. Unmet lists the brokers for which the plan does not
 	// achieve the operation, such as a broker whose disk stays too full. Each entry has the reason.
-	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
-	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
+	LeftOut    []placement.LeftOut   `json:"leftOut,omitempty"`
+	UnmetGoals []placement.UnmetGoal `json:"unmet,omitempty"`
 	// Brokers has the load of each broker before and after the steps, sorted by ID.
 	Brokers []Broker `json:"brokers"`
 	// Throttles are the replication throttles from before the rebalance. They are restored when the rebalance ends.
 	Throttles Throttles `json:"throttles"`
 	// Traffic describes the measured traffic that the plan is based on. It is nil if traffic was not measured.
-	Traffic *Traffic `json:"traffic,omitempty"`
+	Traffic *TrafficSummary `json:"traffic,omitempty"`
 }
 
 // Step changes the replicas of one partition, or the log directories that they are in.
@@ -70,8 +70,8 @@ type Broker struct {
 	// it, as the leader of partitions that get new replicas. The larger of the two is what its network has to carry.
 	Incoming int64 `json:"incoming"`
 	Outgoing int64 `json:"outgoing"`
-	// Closed says why the broker cannot get new replicas. It is empty if the broker can.
-	Closed string `json:"closed,omitempty"`
+	// WhyNoNewReplicas says why the broker cannot get new replicas. It is empty if the broker can.
+	WhyNoNewReplicas string `json:"closed,omitempty"`
 	// Demoted reports that the broker is demoted once the rebalance is done, so it should lead no partitions.
 	Demoted bool `json:"demoted,omitempty"`
 }
@@ -95,9 +95,9 @@ type Throttles struct {
 	Replicas map[string]observed.ThrottledReplicas `json:"replicas,omitempty"`
 }
 
-// Unread returns the brokers whose replication throttles could not be read, because these brokers did not answer when the
+// BrokersWithUnknownThrottles returns the brokers whose replication throttles could not be read, because these brokers did not answer when the
 // cluster was observed. Only a broker itself reports its throttles.
-func (p *Proposal) Unread() []int32 {
+func (p *Proposal) BrokersWithUnknownThrottles() []int32 {
 	var out []int32
 	for i := range p.Brokers {
 		if _, known := p.Throttles.Rates[p.Brokers[i].ID]; !known && !p.Brokers[i].hasAnswered() {
@@ -107,7 +107,7 @@ func (p *Proposal) Unread() []int32 {
 	return out
 }
 
-// Values of Broker.Closed for a broker that did not answer. They are stored in plans, so their wording must stay.
+// Values of Broker.WhyNoNewReplicas for a broker that did not answer. They are stored in plans, so their wording must stay.
 const (
 	becauseBrokerIsDown   = "it is down"
 	becauseUnregistered   = "it is not registered"
@@ -115,7 +115,7 @@ const (
 )
 
 func (b *Broker) hasAnswered() bool {
-	return b.Closed != becauseBrokerIsDown && b.Closed != becauseUnregistered && !strings.HasPrefix(b.Closed, becauseDiskReadFailed)
+	return b.WhyNoNewReplicas != becauseBrokerIsDown && b.WhyNoNewReplicas != becauseUnregistered && !strings.HasPrefix(b.WhyNoNewReplicas, becauseDiskReadFailed)
 }
 
 // Bytes returns how many bytes are copied between brokers.
@@ -127,9 +127,9 @@ func (p *Proposal) Bytes() int64 {
 	return sum
 }
 
-// Busiest returns how many bytes the busiest broker sends or receives. That determines the minimum duration of the
+// MaxBytesPerBroker returns how many bytes the busiest broker sends or receives. That determines the minimum duration of the
 // rebalance.
-func (p *Proposal) Busiest() int64 {
+func (p *Proposal) MaxBytesPerBroker() int64 {
 	var maxBytes int64
 	for i := range p.Brokers {
 		maxBytes = max(maxBytes, p.Brokers[i].Incoming, p.Brokers[i].Outgoing)
@@ -175,7 +175,7 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	slices.SortStableFunc(out.LeftOut, func(a, b placement.LeftOut) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	out.Unmet = plan.Unmet
+	out.UnmetGoals = plan.Unmet
 	loads := initialLoads(s, disks, op)
 	out.Steps = buildSteps(s, op, includesTopic, plan.Assignments, loads)
 	out.Brokers = loads.sorted()
@@ -184,13 +184,13 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	return out, nil
 }
 
-// becauseOutOfScope is the value of Broker.Closed for a broker that is out of scope.
+// becauseOutOfScope is the value of Broker.WhyNoNewReplicas for a broker that is out of scope.
 const becauseOutOfScope = "it is excluded"
 
 func (p *Proposal) markOutOfScopeBrokers() {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; p.Operation.Scope.ExcludesBroker(b.ID) && !p.removes(b.ID) {
-			b.Closed = cmp.Or(b.Closed, becauseOutOfScope)
+			b.WhyNoNewReplicas = cmp.Or(b.WhyNoNewReplicas, becauseOutOfScope)
 		}
 	}
 }
@@ -260,7 +260,7 @@ func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includesTopic f
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
 	case placement.MoveTopics:
 		return includesTopic(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.ExcludesBroker)
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		// A reassignment in progress may already lead to the requested factor, so the replicas that it removes do not
 		// count.
 		factor, requested := op.Factors[p.Topic]
@@ -288,7 +288,7 @@ func (p *PartitionSnapshot) unplannableReason(op placement.Operation) string {
 		return "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done, then plan again"
 	// A change of the replication factor needs no size: lowering it copies nothing, and raising it needs a running
 	// leader anyway.
-	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas && !op.Mode.OnlyReorders():
+	case p.Bytes < 0 && op.Mode != placement.ChangeReplicationFactor && !op.Mode.OnlyReorders():
 		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	}
 	return ""

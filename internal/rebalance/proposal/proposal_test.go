@@ -20,7 +20,7 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 		ClusterID: "id",
 		Brokers: []proposal.BrokerSnapshot{
 			{ID: 0, Rack: "x", LogDirs: disk(1000, 850)}, {ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, LogDirs: disk(1000, 1000)},
-			{ID: 3, Unread: "connection refused"}, {ID: 4, LogDirs: disk(-1, -1)}, {ID: 5, Excluded: true, LogDirs: disk(1000, 1000)},
+			{ID: 3, DiskReadError: "connection refused"}, {ID: 4, LogDirs: disk(-1, -1)}, {ID: 5, Excluded: true, LogDirs: disk(1000, 1000)},
 		},
 		Partitions: []proposal.PartitionSnapshot{
 			{Topic: "a", TopicID: "A", ID: 0, Leader: 1, Replicas: []int32{0, 1}, Bytes: 100},
@@ -41,9 +41,9 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 			{ID: 0, Rack: "x", Capacity: 1000, Before: proposal.Load{Bytes: 150, Replicas: 2, Leaders: 1}, After: proposal.Load{Bytes: 50, Replicas: 1, Leaders: 1}},
 			{ID: 1, Capacity: 1000, Before: proposal.Load{Bytes: 100, Replicas: 2, Leaders: 1}, After: proposal.Load{Bytes: 100, Replicas: 2, Leaders: 1}, Outgoing: 100},
 			{ID: 2, Capacity: 1000, After: proposal.Load{Bytes: 100, Replicas: 1}, Incoming: 100},
-			{ID: 3, Closed: "it could not be asked about its disks: connection refused"},
-			{ID: 4, Closed: "it does not report the size of its disks"}, {ID: 5, Capacity: 1000, Closed: "it is cordoned"},
-			{ID: 7, Closed: "it is not registered", Before: proposal.Load{Replicas: 1}, After: proposal.Load{Replicas: 1}},
+			{ID: 3, WhyNoNewReplicas: "it could not be asked about its disks: connection refused"},
+			{ID: 4, WhyNoNewReplicas: "it does not report the size of its disks"}, {ID: 5, Capacity: 1000, WhyNoNewReplicas: "it is cordoned"},
+			{ID: 7, WhyNoNewReplicas: "it is not registered", Before: proposal.Load{Replicas: 1}, After: proposal.Load{Replicas: 1}},
 		},
 		Throttles: s.Throttles,
 	}
@@ -55,7 +55,7 @@ func TestMakeBuildsAProposalFromASnapshot(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	got.Throttles = proposal.Throttles{}
-	if diff := cmp.Diff([]int32{3, 7}, got.Unread()); diff != "" {
+	if diff := cmp.Diff([]int32{3, 7}, got.BrokersWithUnknownThrottles()); diff != "" {
 		t.Errorf("the brokers whose throttles are unknown (-want +got):\n%s", diff)
 	}
 }
@@ -171,7 +171,7 @@ func TestProposalMovesReplicasToTheEmptiestUsableLogDir(t *testing.T) {
 func TestReplicationFactorChangeGivesAReasonForEachSkippedPartition(t *testing.T) {
 	s := &proposal.Snapshot{
 		Brokers: []proposal.BrokerSnapshot{
-			{ID: 0, LogDirs: disk(1000, 850)}, {ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, Cordoned: true, Why: "being removed", Remedy: "wait", LogDirs: disk(1000, 900)},
+			{ID: 0, LogDirs: disk(1000, 850)}, {ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, Cordoned: true, CordonReason: "being removed", CordonRemedy: "wait", LogDirs: disk(1000, 900)},
 		},
 		Partitions: []proposal.PartitionSnapshot{
 			{Topic: "a", TopicID: "A", ID: 0, Leader: 0, Replicas: []int32{0}, Bytes: 100},
@@ -183,7 +183,7 @@ func TestReplicationFactorChangeGivesAReasonForEachSkippedPartition(t *testing.T
 			{Topic: "d", TopicID: "D", ID: 0, Leader: 1, Replicas: []int32{0, 1}, OutOfSync: []int32{0}, Bytes: -1},
 		},
 	}
-	got, err := proposal.Make(s, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"a": 2, "c": 1, "d": 1}})
+	got, err := proposal.Make(s, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"a": 2, "c": 1, "d": 1}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -90,7 +90,7 @@ func (p *Proposal) fewerRacksWarning() string {
 	}
 	rackList += strings.Join(slices.Sorted(maps.Keys(lostRacks)), ", ")
 	remedy := "first add"
-	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == becauseOutOfScope && lostRacks[b.Rack] }) {
+	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.WhyNoNewReplicas == becauseOutOfScope && lostRacks[b.Rack] }) {
 		remedy = "allow moves to"
 	}
 	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas offline. To prevent that, %s a broker in %s.",
@@ -103,7 +103,7 @@ func (p *Proposal) fewerRacksWarning() string {
 func (p *Proposal) rackNotConfiguredWarning() string {
 	var withoutRack []int32
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Rack == "" && b.Closed == "" && !p.removes(b.ID) {
+		if b := &p.Brokers[i]; b.Rack == "" && b.WhyNoNewReplicas == "" && !p.removes(b.ID) {
 			withoutRack = append(withoutRack, b.ID)
 		}
 	}

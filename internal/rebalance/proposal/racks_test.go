@@ -51,10 +51,10 @@ func TestPrintedPlanBeginsWithAWarningIfRackAwarenessIsAtRisk(t *testing.T) {
 		"its successor has no rack":              {[]string{"a", "b", "c", ""}, remove(3), []string{lost, missing}},
 		"its successor is in the same rack":      {[]string{"a", "b", "c", "c"}, remove(3), nil},
 		"its successor is in a new rack":         {[]string{"a", "b", "c", "d"}, remove(3), nil},
-		"one broker has no rack":                 {[]string{"a", "b", "c", ""}, placement.Operation{Mode: placement.Relieve}, []string{missing}},
+		"one broker has no rack":                 {[]string{"a", "b", "c", ""}, placement.Operation{Mode: placement.RelieveDisks}, []string{missing}},
 		"the broker without a rack is removed":   {[]string{"a", "b", "", "c"}, remove(3), nil},
 		"no broker has a rack":                   {[]string{"", "", "", ""}, remove(3), nil},
-		"fewer replicas each keep their own one": {[]string{"a", "b", "c"}, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"orders": 2}}, nil},
+		"fewer replicas each keep their own one": {[]string{"a", "b", "c"}, placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"orders": 2}}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			made, err := proposal.Make(inRacks(tc.racks...), tc.op)

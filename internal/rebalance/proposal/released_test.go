@@ -54,10 +54,10 @@ func TestSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 	want := &proposal.Snapshot{
 		At: time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC), ClusterID: "cluster", MetadataVersion: "4.3-IV0", Throttles: example().Throttles,
 		Brokers: []proposal.BrokerSnapshot{
-			{ID: 1, Rack: "a", Cordoned: true, Excluded: true, Why: "being removed", Remedy: "wait", LogDirs: []proposal.LogDir{
+			{ID: 1, Rack: "a", Cordoned: true, Excluded: true, CordonReason: "being removed", CordonRemedy: "wait", LogDirs: []proposal.LogDir{
 				{Path: "/data/0", Total: 100, Usable: 40, Cordoned: true}, {Path: "/data/1", Total: -1, Usable: -1, Offline: true},
 			}},
-			{ID: 2, Fenced: true, Unread: "it is down"},
+			{ID: 2, Fenced: true, DiskReadError: "it is down"},
 		},
 		Partitions: []proposal.PartitionSnapshot{{
 			Topic: "a", TopicID: "id-a", ID: 3, Replicas: []int32{1, 2}, Leader: 1, Bytes: 60,
@@ -72,7 +72,7 @@ func TestSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T) {
 func TestPlanPrintedByAnEarlierSluiceVersionCanBeRun(t *testing.T) {
 	printed := stored.Second.File(t, "plan.json")
 	s, errSnapshot := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "plan-snapshot.jsonl")))
-	given, err := proposal.ReadGiven(bytes.NewReader(printed))
+	given, err := proposal.ReadUserPlan(bytes.NewReader(printed))
 	if err != nil || errSnapshot != nil {
 		t.Fatal(err, errSnapshot)
 	}

@@ -25,17 +25,17 @@ func TestDecodeKeepsTheTopicSelectionAndTrafficOfOlderStoredPlans(t *testing.T) 
 func releasedTrafficSnapshot() *proposal.Snapshot {
 	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
 	return &proposal.Snapshot{
-		At: at, ClusterID: "cluster", MetadataVersion: "3.9-IV0", OnlyRunning: true, Throttles: example().Throttles,
+		At: at, ClusterID: "cluster", MetadataVersion: "3.9-IV0", ListsOnlyRunningBrokers: true, Throttles: example().Throttles,
 		Traffic: &proposal.Measured{
 			Window:     traffic.Window{From: at.Add(-2 * time.Minute), To: at},
 			BlindSpots: []traffic.BlindSpot{{Reason: "LaggingGroups", Message: "group g lags"}},
 		},
 		Brokers: []proposal.BrokerSnapshot{
-			{ID: 1, Rack: "a", Cordoned: true, Excluded: true, Why: "being removed", Remedy: "wait", LogDirs: []proposal.LogDir{
+			{ID: 1, Rack: "a", Cordoned: true, Excluded: true, CordonReason: "being removed", CordonRemedy: "wait", LogDirs: []proposal.LogDir{
 				{Path: "/data/0", Total: 1000, Usable: 400, Cordoned: true}, {Path: "/data/1", Total: -1, Usable: -1, Offline: true},
 			}},
 			{ID: 2, Rack: "b", Demoted: true, LogDirs: []proposal.LogDir{{Path: "/data/0", Total: 1000, Usable: 900}, {Path: "/data/1", Total: 1000, Usable: 800}}},
-			{ID: 3, Fenced: true, Unread: "it is down"},
+			{ID: 3, Fenced: true, DiskReadError: "it is down"},
 		},
 		Partitions: []proposal.PartitionSnapshot{
 			{
@@ -57,7 +57,7 @@ func TestTrafficSnapshotFromAnEarlierSluiceVersionIsReadCompletely(t *testing.T)
 
 func TestOlderSnapshotFileIsRefusedIfItLacksItsLastPartition(t *testing.T) {
 	file, want := stored.Fourth.File(t, "snapshot.jsonl"), releasedTrafficSnapshot()
-	want.Counted = true
+	want.HasPartitionCount = true
 	got, err := proposal.ReadSnapshot(bytes.NewReader(file))
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
@@ -73,7 +73,7 @@ func TestSluiceCanExecuteJSONPlansFromAnEarlierRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			printed := stored.Third.File(t, name+".json")
 			s, errSnapshot := proposal.ReadSnapshot(bytes.NewReader(stored.Third.File(t, name+"-snapshot.jsonl")))
-			given, err := proposal.ReadGiven(bytes.NewReader(printed))
+			given, err := proposal.ReadUserPlan(bytes.NewReader(printed))
 			if err != nil || errSnapshot != nil {
 				t.Fatal(err, errSnapshot)
 			}

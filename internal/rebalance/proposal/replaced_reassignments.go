@@ -20,7 +20,7 @@ import (
 // AddsToRemovedBroker reports whether a reassignment adds a replica to a broker that the operation removes. adding lists
 // the brokers that the reassignment adds. Topics outside the operation's scope do not count.
 func AddsToRemovedBroker(op placement.Operation, topic string, adding []int32) bool {
-	if op.Mode != placement.RemoveBrokers || len(brokerids.Both(adding, op.Brokers)) == 0 {
+	if op.Mode != placement.RemoveBrokers || len(brokerids.Intersection(adding, op.Brokers)) == 0 {
 		return false
 	}
 	includes, err := op.Scope.TopicFilter()
@@ -57,7 +57,7 @@ func (s *Snapshot) Down(brokers []int32) []int32 {
 // explainUnsafeCancel returns a reason, because waiting for the lost brokers to catch up would never end.
 func (p *PartitionSnapshot) staysWritableAfterCancel(lostBrokers []int32, minInSync int) bool {
 	staying := brokerids.Without(p.Replicas, slices.Concat(p.Adding, lostBrokers))
-	return p.Leader >= 0 && len(staying) >= max(1, minInSync) && len(brokerids.Both(staying, p.OutOfSync)) == 0
+	return p.Leader >= 0 && len(staying) >= max(1, minInSync) && len(brokerids.Intersection(staying, p.OutOfSync)) == 0
 }
 
 // explainUnsafeCancel explains why the reassignment of a partition must not be canceled. It returns "" if it can be.
@@ -109,10 +109,10 @@ func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
 	return &out
 }
 
-// Lists reports whether the user has already seen that a reassignment will be canceled. That is the case if g, the plan
+// ShowsCancellationOf reports whether the user has already seen that a reassignment will be canceled. That is the case if g, the plan
 // that the user supplied in a file, was printed by Sluice and has the reassignment under "replaces".
-func (g *Given) Lists(reassignment Step) bool {
-	return g.Reviewed != nil && slices.ContainsFunc(g.Reviewed.Replaces, func(s Step) bool {
+func (g *UserPlan) ShowsCancellationOf(reassignment Step) bool {
+	return g.Reviewed != nil && slices.ContainsFunc(g.Reviewed.ReassignmentsToCancel, func(s Step) bool {
 		return s.TopicID == reassignment.TopicID && s.Partition == reassignment.Partition && slices.Equal(s.To, reassignment.To)
 	})
 }
@@ -121,12 +121,12 @@ func (g *Given) Lists(reassignment Step) bool {
 const maxReplacedLines = 10
 
 func (p *Proposal) writeCanceledReassignments(out *strings.Builder) {
-	if len(p.Replaces) == 0 {
+	if len(p.ReassignmentsToCancel) == 0 {
 		return
 	}
 	writeParagraph(out, "", fmt.Sprintf("This plan first cancels %s to %s:",
-		words.Count(len(p.Replaces), "reassignment"), words.Brokers(p.Operation.Brokers, words.All)))
-	for _, replaced := range p.Replaces[:min(len(p.Replaces), maxReplacedLines)] {
+		words.Count(len(p.ReassignmentsToCancel), "reassignment"), words.Brokers(p.Operation.Brokers, words.All)))
+	for _, replaced := range p.ReassignmentsToCancel[:min(len(p.ReassignmentsToCancel), maxReplacedLines)] {
 		outcome := fmt.Sprintf("stays on %v", replaced.From)
 		if i := slices.IndexFunc(p.Steps, func(s Step) bool {
 			return s.Topic == replaced.Topic && s.Partition == replaced.Partition
@@ -136,7 +136,7 @@ func (p *Proposal) writeCanceledReassignments(out *strings.Builder) {
 		writeParagraph(out, "  ", fmt.Sprintf("%s %s instead of moving to %v",
 			partitionName(replaced.Topic, replaced.Partition), outcome, replaced.To))
 	}
-	if more := len(p.Replaces) - maxReplacedLines; more > 0 {
+	if more := len(p.ReassignmentsToCancel) - maxReplacedLines; more > 0 {
 		writeParagraph(out, "  ", fmt.Sprintf("and %d more, which -o json lists", more))
 	}
 	out.WriteString("\n")

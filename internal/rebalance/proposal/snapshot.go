@@ -15,9 +15,9 @@ type Snapshot struct {
 	ClusterID string `json:"clusterID"`
 	// MetadataVersion is the finalized metadata.version, such as "4.3-IV0". It is empty with ZooKeeper.
 	MetadataVersion string `json:"metadataVersion"`
-	// OnlyRunning reports that Kafka does not list stopped brokers, which is the case before 4.0. Stopped brokers that hold
+	// ListsOnlyRunningBrokers reports that Kafka does not list stopped brokers, which is the case before 4.0. Stopped brokers that hold
 	// replicas are still included in Brokers, but their racks are unknown.
-	OnlyRunning bool `json:"onlyRunning,omitempty"`
+	ListsOnlyRunningBrokers bool `json:"onlyRunning,omitempty"`
 	// Brokers are the registered brokers, sorted by ID.
 	Brokers []BrokerSnapshot `json:"brokers"`
 	// Partitions are the partitions of all topics, sorted by topic and ID.
@@ -28,9 +28,9 @@ type Snapshot struct {
 	// measured. The partitions may still have rates then, if a user has added them to a snapshot file, and plans use these
 	// rates too.
 	Traffic *Measured `json:"traffic,omitempty"`
-	// Counted reports that the snapshot was read from a file whose first line has "partitionCount". ReadSnapshot has checked
+	// HasPartitionCount reports that the snapshot was read from a file whose first line has "partitionCount". ReadSnapshot has checked
 	// that count, so the file has not lost a partition.
-	Counted bool `json:"-"`
+	HasPartitionCount bool `json:"-"`
 }
 
 // BrokerSnapshot is a registered broker.
@@ -40,17 +40,17 @@ type BrokerSnapshot struct {
 	// Fenced brokers are stopped, starting or cut off.
 	Fenced bool `json:"fenced,omitempty"`
 	// Cordoned and Excluded brokers get no new replicas. Cordoned means that the broker itself reports a cordon in Kafka.
-	// Excluded means that the caller listed the broker in ObserveOptions.Cordons.
+	// Excluded means that the caller listed the broker in ObserveOptions.Excluded.
 	Cordoned bool `json:"cordoned,omitempty"`
 	Excluded bool `json:"excluded,omitempty"`
-	// Why explains the cordon or the exclusion, and Remedy says how to end it. Both may be empty.
-	Why    string `json:"why,omitempty"`
-	Remedy string `json:"remedy,omitempty"`
+	// CordonReason explains the cordon or the exclusion, and Remedy says how to end it. Both may be empty.
+	CordonReason string `json:"why,omitempty"`
+	CordonRemedy string `json:"remedy,omitempty"`
 	// Demoted brokers keep their replicas, and get no leadership.
 	Demoted bool `json:"demoted,omitempty"`
-	// Unread says why the broker's disks could not be read, and is empty if they could. A broker whose disks could not be
+	// DiskReadError says why the broker's disks could not be read, and is empty if they could. A broker whose disks could not be
 	// read gets no replicas.
-	Unread string `json:"unread,omitempty"`
+	DiskReadError string `json:"unread,omitempty"`
 	// LogDirs are the broker's log directories, sorted by path. The list is empty if the broker did not answer.
 	LogDirs []LogDir `json:"logDirs,omitempty"`
 }
@@ -98,7 +98,7 @@ type PartitionSnapshot struct {
 // Unanswered returns the running brokers that could not be asked about their log directories.
 func (s *Snapshot) Unanswered() (ids []int32) {
 	for i := range s.Brokers {
-		if b := &s.Brokers[i]; !b.Fenced && b.Unread != "" {
+		if b := &s.Brokers[i]; !b.Fenced && b.DiskReadError != "" {
 			ids = append(ids, b.ID)
 		}
 	}
@@ -147,10 +147,10 @@ func (b *BrokerSnapshot) explainNoNewReplicas() string {
 	switch {
 	case b.Fenced:
 		return becauseBrokerIsDown
-	case b.Unread != "":
-		return becauseDiskReadFailed + b.Unread
+	case b.DiskReadError != "":
+		return becauseDiskReadFailed + b.DiskReadError
 	case b.Cordoned || b.Excluded:
-		return "it is " + cmp.Or(b.Why, "cordoned")
+		return "it is " + cmp.Or(b.CordonReason, "cordoned")
 	case !known:
 		return "it does not report the size of its disks"
 	}

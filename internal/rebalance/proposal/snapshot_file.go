@@ -79,7 +79,7 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 	}
 	s := &f.header.Snapshot
 	// Without a partition count, lost lines may have gone unnoticed. Callers can warn of that.
-	s.Counted = f.header.PartitionCount != nil
+	s.HasPartitionCount = f.header.PartitionCount != nil
 	slices.SortFunc(s.Brokers, func(a, b BrokerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int { return comparePartitions(&a, &b) })
 	return s, nil
@@ -259,7 +259,7 @@ func (f *snapshotReader) describeLogDirsProblem(p *PartitionSnapshot) string {
 		// Any index is accepted for a broker whose disks could not be read (Unread). Such a broker may have listed its
 		// replicas and then failed another request, which leaves it without log directories in the snapshot.
 		b := f.brokers[p.Replicas[i]]
-		if index < -1 || index >= 0 && (b == nil || b.Unread == "" && int(index) >= len(b.LogDirs)) {
+		if index < -1 || index >= 0 && (b == nil || b.DiskReadError == "" && int(index) >= len(b.LogDirs)) {
 			return fmt.Sprintf(`"logDirs" has the index %d, and broker %d has no such log directory; count from 0, or write -1 if it is not known`, index, p.Replicas[i])
 		}
 	}

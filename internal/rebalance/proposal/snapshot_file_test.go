@@ -86,7 +86,7 @@ func TestSnapshotFileIsRefusedIfItIsTruncatedOrLacksALine(t *testing.T) {
 		t.Fatal(err)
 	}
 	whole := strings.TrimSpace(file.String())
-	s.Counted = true
+	s.HasPartitionCount = true
 	if read, err := proposal.ReadSnapshot(strings.NewReader(whole)); err != nil || !cmp.Equal(s, read) {
 		t.Fatalf("the whole file: %v\n%s", err, cmp.Diff(s, read))
 	}
@@ -114,7 +114,7 @@ func TestSnapshotFileWithUnregisteredBrokersOrRunningReassignmentsIsAccepted(t *
 		"a file that jq has indented":                   {`,`, ",\n  "},
 	} {
 		s, err := proposal.ReadSnapshot(strings.NewReader(strings.NewReplacer(edits...).Replace(uncounted)))
-		if err != nil || len(s.Partitions) != 3 || s.Counted {
+		if err != nil || len(s.Partitions) != 3 || s.HasPartitionCount {
 			t.Errorf("%s: %+v, %v", name, s, err)
 		}
 	}

@@ -123,7 +123,7 @@ func (c *codec) proposal(p *Proposal, format byte) {
 		codeInt(c, &l.Partition)
 		c.text(&l.Why)
 	})
-	codeSlice(c, &p.Unmet, func(u *placement.Unmet) {
+	codeSlice(c, &p.UnmetGoals, func(u *placement.UnmetGoal) {
 		codeInt(c, &u.Broker)
 		c.text(&u.Why)
 	})
@@ -155,7 +155,7 @@ func (c *codec) traffic(p *Proposal) {
 		return
 	}
 	if c.r != nil {
-		p.Traffic = &Traffic{}
+		p.Traffic = &TrafficSummary{}
 	}
 	c.time(&p.Traffic.Window.From)
 	c.time(&p.Traffic.Window.To)
@@ -163,12 +163,12 @@ func (c *codec) traffic(p *Proposal) {
 		c.text(&s.Reason)
 		c.text(&s.Message)
 	})
-	codeSlice(c, &p.Traffic.Hot, func(h *placement.Hot) {
+	codeSlice(c, &p.Traffic.HotPartitions, func(h *placement.HotPartition) {
 		c.text(&h.Topic)
 		codeInt(c, &h.Partition)
-		c.float(&h.Times)
+		c.float(&h.RatioToMean)
 	})
-	c.rates(&p.Traffic.Before, &p.Traffic.After)
+	c.rates(&p.Traffic.BusiestToMeanBefore, &p.Traffic.BusiestToMeanAfter)
 	for i := range p.Brokers {
 		c.rates(&p.Brokers[i].Before.Traffic, &p.Brokers[i].After.Traffic)
 	}
@@ -200,7 +200,7 @@ func (c *codec) operation(op *placement.Operation) {
 	codeMap(c, &op.Factors, c.text, func(factor *int16) { codeInt(c, factor) })
 	codeSlice(c, &op.ExcludedTopics, c.text)
 	c.float(&op.DiskLimit)
-	c.float(&op.Deviation)
+	c.float(&op.TargetDiskDeviation)
 }
 
 func (c *codec) step(s *Step) {
@@ -224,7 +224,7 @@ func (c *codec) broker(b *Broker) {
 	}
 	codeInt(c, &b.Incoming)
 	codeInt(c, &b.Outgoing)
-	c.text(&b.Closed)
+	c.text(&b.WhyNoNewReplicas)
 }
 
 func (c *codec) brokerIDs(ids *[]int32) { codeSlice(c, ids, func(id *int32) { codeInt(c, id) }) }

@@ -27,17 +27,17 @@ func example() *proposal.Proposal {
 	rate := int64(10_000_000)
 	return &proposal.Proposal{
 		MadeAt: time.Date(2026, 5, 4, 3, 2, 1, 7_000_000, time.UTC), ClusterID: "cluster",
-		Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3}, ExcludedTopics: []string{"x"}, DiskLimit: 0.8, Deviation: 0.1,
+		Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3}, ExcludedTopics: []string{"x"}, DiskLimit: 0.8, TargetDiskDeviation: 0.1,
 			Disks: map[int32][]string{1: {"/data/1"}}, Factors: map[string]int16{"y": 3}},
 		Steps: []proposal.Step{
 			{Topic: "a", TopicID: "id-a", Partition: 0, From: []int32{3, 1}, To: []int32{1, 2}, Bytes: 1 << 40},
 			{Topic: "a", TopicID: "id-a", Partition: 2, From: []int32{1}, To: []int32{1}, LogDirs: map[int32]string{1: "/data/1", 2: "/data/0"}},
 		},
-		LeftOut: []placement.LeftOut{{Topic: "b", Partition: 9, Why: "no room"}},
-		Unmet:   []placement.Unmet{{Broker: 7, Why: "fenced"}},
+		LeftOut:    []placement.LeftOut{{Topic: "b", Partition: 9, Why: "no room"}},
+		UnmetGoals: []placement.UnmetGoal{{Broker: 7, Why: "fenced"}},
 		Brokers: []proposal.Broker{{
 			ID: 3, Rack: "r", Capacity: 1 << 42, Before: proposal.Load{Bytes: 5, Replicas: 4, Leaders: 3},
-			After: proposal.Load{Bytes: 2, Replicas: 1}, Incoming: 8, Outgoing: 9, Closed: "it is down",
+			After: proposal.Load{Bytes: 2, Replicas: 1}, Incoming: 8, Outgoing: 9, WhyNoNewReplicas: "it is down",
 		}},
 		Throttles: proposal.Throttles{
 			Rates:    map[int32]observed.ThrottleRates{1: {Leader: &rate}, 2: {Follower: &rate, WithinBroker: &rate}},
@@ -56,19 +56,19 @@ func trafficExample() *proposal.Proposal {
 	p := scopedExample()
 	b := &p.Brokers[0]
 	b.Demoted, b.Before.Traffic, b.After.Traffic = true, placement.Traffic{In: 1, LeaderIn: 2, Out: 3}, placement.Traffic{In: 4, LeaderIn: 5, Out: 6}
-	p.Traffic = &proposal.Traffic{
+	p.Traffic = &proposal.TrafficSummary{
 		Measured: proposal.Measured{
 			Window:     traffic.Window{From: p.MadeAt.Add(-time.Minute), To: p.MadeAt},
 			BlindSpots: []traffic.BlindSpot{{Reason: "LaggingGroups", Message: "group g lags"}},
 		},
-		Hot:    []placement.Hot{{Topic: "a", Partition: 2, Times: 1.3}},
-		Before: placement.Traffic{In: 2.1, LeaderIn: 2.2, Out: 2.3}, After: placement.Traffic{In: 1.1, LeaderIn: 1.2, Out: 1.3},
+		HotPartitions:       []placement.HotPartition{{Topic: "a", Partition: 2, RatioToMean: 1.3}},
+		BusiestToMeanBefore: placement.Traffic{In: 2.1, LeaderIn: 2.2, Out: 2.3}, BusiestToMeanAfter: placement.Traffic{In: 1.1, LeaderIn: 1.2, Out: 1.3},
 	}
 	return p
 }
 
 func TestProposalIsUnchangedByEncodingAndDecoding(t *testing.T) {
-	for name, want := range map[string]*proposal.Proposal{"full": example(), "scoped": scopedExample(), "traffic": trafficExample(), "unknown window": {Traffic: &proposal.Traffic{}}, "empty": {}} {
+	for name, want := range map[string]*proposal.Proposal{"full": example(), "scoped": scopedExample(), "traffic": trafficExample(), "unknown window": {Traffic: &proposal.TrafficSummary{}}, "empty": {}} {
 		t.Run(name, func(t *testing.T) {
 			data, err := proposal.Encode(want)
 			if err != nil {

@@ -21,16 +21,16 @@ type Measured struct {
 	BlindSpots []traffic.BlindSpot `json:"blindSpots,omitempty"`
 }
 
-// Traffic summarizes the traffic in a proposal: when it was measured, which partitions are too busy, and how even it is before
+// TrafficSummary summarizes the traffic in a proposal: when it was measured, which partitions are too busy, and how even it is before
 // and after the plan. The bytes per second of each broker are in that broker's Load.
-type Traffic struct {
+type TrafficSummary struct {
 	Measured
-	// Hot lists the partitions that alone have more traffic than one broker should have, the busiest first.
-	Hot []placement.Hot `json:"hot,omitempty"`
-	// Before and After hold ratios, not bytes per second: for each kind of traffic, the traffic of the busiest broker divided
+	// HotPartitions lists the partitions that alone have more traffic than one broker should have, the busiest first.
+	HotPartitions []placement.HotPartition `json:"hot,omitempty"`
+	// BusiestToMeanBefore and After hold ratios, not bytes per second: for each kind of traffic, the traffic of the busiest broker divided
 	// by the mean of the brokers. A ratio is zero if there is no traffic of that kind.
-	Before placement.Traffic `json:"busiestToMeanBefore"`
-	After  placement.Traffic `json:"busiestToMeanAfter"`
+	BusiestToMeanBefore placement.Traffic `json:"busiestToMeanBefore"`
+	BusiestToMeanAfter  placement.Traffic `json:"busiestToMeanAfter"`
 }
 
 // blindSpotWithoutRates is the reason of the blind spot that reports partitions for which the measurement has no rate.
@@ -112,11 +112,11 @@ var trafficKinds = []trafficKind{
 }
 
 // setTraffic fills in p.Traffic from the loads of p.Brokers, which must already be computed. It does nothing if m is nil.
-func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
+func (p *Proposal) setTraffic(m *Measured, hot []placement.HotPartition) {
 	if m == nil {
 		return
 	}
-	p.Traffic = &Traffic{Measured: *m, Hot: hot}
+	p.Traffic = &TrafficSummary{Measured: *m, HotPartitions: hot}
 	for _, kind := range trafficKinds {
 		for i := range p.Brokers {
 			// Adding and subtracting floating-point numbers leaves rounding errors.
@@ -125,8 +125,8 @@ func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
 			*before = max(0, math.Round(*before))
 			*after = max(0, math.Round(*after))
 		}
-		*kind.field(&p.Traffic.Before) = p.spreadOf(kind, false).peakToMean()
-		*kind.field(&p.Traffic.After) = p.spreadOf(kind, true).peakToMean()
+		*kind.field(&p.Traffic.BusiestToMeanBefore) = p.spreadOf(kind, false).peakToMean()
+		*kind.field(&p.Traffic.BusiestToMeanAfter) = p.spreadOf(kind, true).peakToMean()
 	}
 }
 
@@ -174,7 +174,7 @@ func (p *Proposal) spreadOf(kind trafficKind, afterPlan bool) (s trafficSpread) 
 //     leaders have.
 func (p *Proposal) countsForMean(b *Broker, kind trafficKind, afterPlan bool) bool {
 	switch {
-	case b.Closed == becauseBrokerIsDown, b.Closed == becauseUnregistered, b.Closed != "" && b.Before.Replicas == 0:
+	case b.WhyNoNewReplicas == becauseBrokerIsDown, b.WhyNoNewReplicas == becauseUnregistered, b.WhyNoNewReplicas != "" && b.Before.Replicas == 0:
 		return false
 	case p.removes(b.ID), b.Demoted && kind.leadersOnly:
 		return (!afterPlan || len(p.Steps) == 0) && b.Before.Leaders > 0
@@ -192,7 +192,7 @@ func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):
 		return
 	case p.Traffic != nil:
-		p.Traffic.Hot = reviewed.Traffic.Hot
+		p.Traffic.HotPartitions = reviewed.Traffic.HotPartitions
 		return
 	}
 	reviewedBrokers := make(map[int32]*Broker, len(reviewed.Brokers))
@@ -205,5 +205,5 @@ func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 			b.After.Traffic = reviewedBrokers[b.ID].After.Traffic
 		}
 	}
-	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.Hot)
+	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.HotPartitions)
 }

@@ -45,7 +45,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		})
 	}
 	row("busiest ÷ mean", func(k trafficKind) string {
-		return formatChange(formatRatio(*k.field(&p.Traffic.Before)), formatRatio(*k.field(&p.Traffic.After)))
+		return formatChange(formatRatio(*k.field(&p.Traffic.BusiestToMeanBefore)), formatRatio(*k.field(&p.Traffic.BusiestToMeanAfter)))
 	})
 	_ = table.Flush() // Writing to a strings.Builder cannot fail.
 	if p.hasNegligibleTraffic() {
@@ -55,7 +55,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		writeParagraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
 	}
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed == becauseBrokerIsDown && b.Before.Replicas > 0 {
+		if b := &p.Brokers[i]; b.WhyNoNewReplicas == becauseBrokerIsDown && b.Before.Replicas > 0 {
 			writeParagraph(out, "", fmt.Sprintf("Broker %d is down: the table shows the traffic that its replicas would receive as followers.", b.ID))
 		}
 	}
@@ -91,12 +91,12 @@ func formatRatio(ratio float64) string {
 }
 
 func (p *Proposal) hotPartitionsWarning() string {
-	if p.Traffic == nil || len(p.Traffic.Hot) == 0 {
+	if p.Traffic == nil || len(p.Traffic.HotPartitions) == 0 {
 		return ""
 	}
 	var names []string
-	for _, hot := range p.Traffic.Hot {
-		names = append(names, fmt.Sprintf("%s (%.2f times the mean of the brokers)", partitionName(hot.Topic, hot.Partition), hot.Times))
+	for _, hot := range p.Traffic.HotPartitions {
+		names = append(names, fmt.Sprintf("%s (%.2f times the mean of the brokers)", partitionName(hot.Topic, hot.Partition), hot.RatioToMean))
 	}
 	return fmt.Sprintf("Too busy for any one broker: %s. No plan can split a partition: add partitions to the topic, or spread its keys more evenly.",
 		words.List(names, maxListedPartitions))
@@ -125,7 +125,7 @@ func (p *Proposal) unevenTrafficWarning() string {
 
 func (p *Proposal) explainUnevenTraffic(s trafficSpread) string {
 	switch op := p.Operation; {
-	case len(p.Traffic.Hot) > 0 && s.peakToMean() <= maxTrafficRatio*p.Traffic.Hot[0].Times:
+	case len(p.Traffic.HotPartitions) > 0 && s.peakToMean() <= maxTrafficRatio*p.Traffic.HotPartitions[0].RatioToMean:
 		return "The busiest partition alone causes most of that, so no plan can be much more even."
 	case !op.Scope.IsZero() || len(op.ExcludedTopics) > 0:
 		return "A full rebalance of all topics and brokers that also balances traffic may do better."
@@ -133,7 +133,7 @@ func (p *Proposal) explainUnevenTraffic(s trafficSpread) string {
 		return "Some partitions cannot be changed at the moment."
 	case p.everyBrokerHasAllTraffic():
 		return "Every broker already has a replica of each busy partition, so no copy can help: the busy partitions are too few or too unequal."
-	case op.Mode == placement.Leaders: // changing leaders is not enough, so replicas have to move
+	case op.Mode == placement.BalanceLeaders: // changing leaders is not enough, so replicas have to move
 		return "Other leaders do not even that out: only copying replicas would help, in a full rebalance with traffic."
 	case op.Mode == placement.Full:
 		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."
@@ -158,7 +158,7 @@ func (p *Proposal) unevenDisksWarning() string {
 	}
 	before := p.diskDeviation(func(b *Broker) int64 { return b.Before.Bytes })
 	after := p.diskDeviation(func(b *Broker) int64 { return b.After.Bytes })
-	if after <= 2*cmp.Or(p.Operation.Deviation, placement.DefaultDeviation) {
+	if after <= 2*cmp.Or(p.Operation.TargetDiskDeviation, placement.DefaultDeviation) {
 		return ""
 	}
 	return fmt.Sprintf("Disks end up uneven: their deviation is %.0f%% of the mean, and was %.0f%%. Where traffic and disks cannot both be even, the plan trades one for the other, within the disk limit.", 100*after, 100*before)
@@ -170,7 +170,7 @@ func (p *Proposal) unevenDisksWarning() string {
 func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
 	var brokerCount, onSharedDisks, sum, squares float64
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed == "" {
+		if b := &p.Brokers[i]; b.WhyNoNewReplicas == "" {
 			usage := float64(bytes(b)) / float64(max(1, b.Capacity))
 			brokerCount++
 			sum += usage

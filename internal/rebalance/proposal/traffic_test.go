@@ -47,7 +47,7 @@ func TestPrintedPlanShowsTrafficRatesThatAUserAddedToASnapshotFile(t *testing.T)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := proposal.Make(s, placement.Operation{Mode: placement.Leaders})
+		p, err := proposal.Make(s, placement.Operation{Mode: placement.BalanceLeaders})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,11 +68,11 @@ func TestFullRebalanceOfRealClusterSnapshotsEvensOutTrafficOrSaysWhyNot(t *testi
 	for name, holds := range map[string]func(p *proposal.Proposal, text string) bool{
 		// Bytes in are at 1.06, and the last hundredth would cost a tenth of the cluster.
 		"leaders-suffice": func(p *proposal.Proposal, _ string) bool {
-			return p.Bytes() == 0 && p.Traffic.After.Out <= placement.TrafficAim
+			return p.Bytes() == 0 && p.Traffic.BusiestToMeanAfter.Out <= placement.TargetMaxTrafficRatio
 		},
 		// Broker 2 leads it, and gets no idle partitions to make up its number.
 		"hot-partition": func(p *proposal.Proposal, _ string) bool {
-			return len(p.Traffic.Hot) > 0 && p.Brokers[1].After.Leaders <= p.Brokers[1].Before.Leaders
+			return len(p.Traffic.HotPartitions) > 0 && p.Brokers[1].After.Leaders <= p.Brokers[1].Before.Leaders
 		},
 		"large-idle-partition": func(_ *proposal.Proposal, text string) bool {
 			return strings.Contains(text, "Warning: Disks end up uneven")
@@ -106,7 +106,7 @@ func TestPlanThatMovesNothingShowsTheSameTrafficBeforeAndAfter(t *testing.T) {
 		t.Fatal(err)
 	}
 	p, err := proposal.Make(s, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}, Scope: placement.Scope{Topics: []string{"other"}}})
-	if err != nil || len(p.Steps) > 0 || p.Traffic.Before != p.Traffic.After {
+	if err != nil || len(p.Steps) > 0 || p.Traffic.BusiestToMeanBefore != p.Traffic.BusiestToMeanAfter {
 		t.Errorf("got %+v, %v", p, err)
 	}
 }

@@ -27,11 +27,11 @@ const (
 	maxReplicas         = 100
 )
 
-// Given is a plan that the user has given in a file: either a plan that Sluice printed as JSON, or a reassignment in the
+// UserPlan is a plan that the user has given in a file: either a plan that Sluice printed as JSON, or a reassignment in the
 // format of kafka-reassign-partitions.
-type Given struct {
-	// Targets are the target assignments in the order of the file.
-	Targets []Target
+type UserPlan struct {
+	// TargetAssignments are the target assignments in the order of the file.
+	TargetAssignments []Target
 	// Reviewed is set if the file is a plan that Sluice printed for review, and is nil for a file in Kafka's format.
 	// Reviewed.Steps[i] is the reassignment that leads to Targets[i].
 	Reviewed *Proposal
@@ -43,11 +43,11 @@ type Given struct {
 }
 
 // Operation returns the operation of a reviewed plan, or the mode Assigned for a file in Kafka's format.
-func (g *Given) Operation() placement.Operation {
+func (g *UserPlan) Operation() placement.Operation {
 	if g.Reviewed != nil {
 		return g.Reviewed.Operation
 	}
-	return placement.Operation{Mode: placement.Assigned}
+	return placement.Operation{Mode: placement.UserAssignment}
 }
 
 // The headings that kafka-reassign-partitions prints. --generate prints both, --execute only the first.
@@ -72,16 +72,16 @@ var planRules = &jsonRules{
 	maxEntries:        maxEntries,
 }
 
-// ReadGiven reads a plan file, and refuses it if it has mistakes that can be found without looking at a cluster.
-func ReadGiven(r io.Reader) (*Given, error) {
+// ReadUserPlan reads a plan file, and refuses it if it has mistakes that can be found without looking at a cluster.
+func ReadUserPlan(r io.Reader) (*UserPlan, error) {
 	text, err := readText(r, maxPlanFileBytes)
 	if err != nil {
 		return nil, err
 	}
-	if kind := KindOf(text); kind != PlanFile && kind != UnknownFile {
+	if kind := KindOf(text); kind != UserPlanFile && kind != UnknownFile {
 		return nil, errors.New(kind.Advice())
 	}
-	g := &Given{}
+	g := &UserPlan{}
 	if text, g.Generated, err = findJSON(text); err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 }
 
 // readAssignment fills g from a file in Kafka's format.
-func (g *Given) readAssignment(o *jsonObject) error {
+func (g *UserPlan) readAssignment(o *jsonObject) error {
 	// Like Kafka's own tool, accept a file without a version, and ignore unknown keys.
 	file := struct {
 		Version    int            `json:"version"`
@@ -143,7 +143,7 @@ func (g *Given) readAssignment(o *jsonObject) error {
 	g.Lines = o.entryLines(".partitions")
 	for i := range file.Partitions {
 		t, err := file.Partitions[i].toTarget()
-		g.Targets = append(g.Targets, t)
+		g.TargetAssignments = append(g.TargetAssignments, t)
 		if err != nil {
 			return fmt.Errorf("%s: %w", g.describeEntry(i), err)
 		}
@@ -152,7 +152,7 @@ func (g *Given) readAssignment(o *jsonObject) error {
 }
 
 // readReviewed fills g from a plan that Sluice printed for review.
-func (g *Given) readReviewed(o *jsonObject) error {
+func (g *UserPlan) readReviewed(o *jsonObject) error {
 	p := &Proposal{}
 	if err := cmp.Or(o.requireKeys("clusterID", "operation"), o.decode(p)); err != nil {
 		return err
@@ -163,7 +163,7 @@ func (g *Given) readReviewed(o *jsonObject) error {
 	// The throttles in the file date from the review, and may have changed since.
 	p.Throttles = Throttles{}
 	g.Reviewed = p
-	g.Targets = p.Targets()
+	g.TargetAssignments = p.Targets()
 	g.Lines = o.entryLines(".steps")
 	return g.checkTargets()
 }
@@ -200,11 +200,11 @@ func checkOperation(op placement.Operation) error {
 		hasValidArguments = len(op.Disks) > 0
 	case placement.MoveTopics:
 		hasValidArguments = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
-	case placement.ChangeReplicas:
+	case placement.ChangeReplicationFactor:
 		hasValidArguments = len(op.Factors) > 0
-	case placement.Leaders:
+	case placement.BalanceLeaders:
 		hasValidArguments = len(op.Brokers) == 0
-	case placement.Full, placement.Relieve, placement.Assigned:
+	case placement.Full, placement.RelieveDisks, placement.UserAssignment:
 		hasValidArguments = true
 	default:
 	}
@@ -215,11 +215,11 @@ func checkOperation(op placement.Operation) error {
 }
 
 // checkTargets refuses target assignments that are invalid, or that name a partition twice.
-func (g *Given) checkTargets() error {
+func (g *UserPlan) checkTargets() error {
 	var refusals problemList
-	firstEntryOf := make(map[observed.TopicPartition]int, len(g.Targets))
-	for i := range g.Targets {
-		t := &g.Targets[i]
+	firstEntryOf := make(map[observed.TopicPartition]int, len(g.TargetAssignments))
+	for i := range g.TargetAssignments {
+		t := &g.TargetAssignments[i]
 		key := observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}
 		if earlier, isDuplicate := firstEntryOf[key]; isDuplicate {
 			refusals.add("%s: entry %d has the same partition; remove one of them", g.describeEntry(i), earlier+1)
@@ -277,14 +277,14 @@ func (t *Target) describeProblem() string {
 }
 
 // describeEntry names the target with index i by its line, its position and its partition, so that the user can find it.
-func (g *Given) describeEntry(i int) string {
-	t := &g.Targets[i]
+func (g *UserPlan) describeEntry(i int) string {
+	t := &g.TargetAssignments[i]
 	return fmt.Sprintf("line %d, entry %d (%s)", g.Lines[i], i+1, partitionName(t.Topic, t.Partition))
 }
 
 // Origin says where the plan comes from, as a phrase to be inserted into a sentence: for example "the plan of
 // 2026-05-04T03:02:01Z".
-func (g *Given) Origin() string {
+func (g *UserPlan) Origin() string {
 	switch {
 	case g.Reviewed != nil:
 		return "the plan of " + g.Reviewed.MadeAt.Format(time.RFC3339)

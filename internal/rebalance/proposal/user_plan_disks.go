@@ -90,15 +90,15 @@ func (c *planCheck) disksOverLimit() (out []fullDisk) {
 // A plan in the mode Relieve should bring all disks below the limit, so the brokers whose disks would stay above it are
 // added. That check is skipped if the plan has steps and all of them are done, because deleted replicas occupy the disks for
 // another minute (file.delete.delay.ms).
-func (c *planCheck) unmetGoals(stepsLeft int) []placement.Unmet {
-	out := slices.Clone(c.Reviewed.Unmet)
-	allStepsAreDone := stepsLeft == 0 && len(c.Targets) > 0
-	if c.Operation().Mode != placement.Relieve || allStepsAreDone {
+func (c *planCheck) unmetGoals(stepsLeft int) []placement.UnmetGoal {
+	out := slices.Clone(c.Reviewed.UnmetGoals)
+	allStepsAreDone := stepsLeft == 0 && len(c.TargetAssignments) > 0
+	if c.Operation().Mode != placement.RelieveDisks || allStepsAreDone {
 		return out
 	}
 	for _, disk := range c.disksOverLimit() {
-		if !slices.ContainsFunc(out, func(u placement.Unmet) bool { return u.Broker == disk.broker }) {
-			out = append(out, placement.Unmet{Broker: disk.broker,
+		if !slices.ContainsFunc(out, func(u placement.UnmetGoal) bool { return u.Broker == disk.broker }) {
+			out = append(out, placement.UnmetGoal{Broker: disk.broker,
 				Why: fmt.Sprintf("after the reviewed plan, %s; create another plan afterwards", disk)})
 		}
 	}

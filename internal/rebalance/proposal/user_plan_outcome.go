@@ -26,7 +26,7 @@ func (c *planCheck) leftOutPartitions(steps []Step, includesTopic func(topic str
 		return c.Reviewed.LeftOut
 	}
 	inPlan := map[observed.TopicPartition]bool{}
-	for _, t := range c.Targets {
+	for _, t := range c.TargetAssignments {
 		inPlan[observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}] = true
 	}
 	reviewedReasons := map[observed.TopicPartition]string{}
@@ -95,7 +95,7 @@ func (c *planCheck) mayEndUpInLogDirs(paths []string, p *PartitionSnapshot, step
 // brokersWithTooFewReplicasOrLeaders returns the brokers that end up with less than half of what the reviewed plan shows for
 // them. It compares replicas if the operation adds brokers, and leaders if the operation promotes brokers (gives leadership
 // back to them).
-func (c *planCheck) brokersWithTooFewReplicasOrLeaders(loads brokerLoads) (out []placement.Unmet) {
+func (c *planCheck) brokersWithTooFewReplicasOrLeaders(loads brokerLoads) (out []placement.UnmetGoal) {
 	op := c.Operation()
 	for _, planned := range c.Reviewed.Brokers {
 		current := loads[planned.ID]
@@ -105,10 +105,10 @@ func (c *planCheck) brokersWithTooFewReplicasOrLeaders(loads brokerLoads) (out [
 		const reasonFormat = "it ends with %d of the %d %s that the plan shows for it; create the plan again"
 		switch {
 		case op.Mode == placement.AddBrokers && 2*current.After.Replicas < planned.After.Replicas:
-			out = append(out, placement.Unmet{Broker: planned.ID,
+			out = append(out, placement.UnmetGoal{Broker: planned.ID,
 				Why: fmt.Sprintf(reasonFormat, current.After.Replicas, planned.After.Replicas, "replicas")})
 		case op.Mode == placement.PromoteBrokers && 2*current.After.Leaders < planned.After.Leaders:
-			out = append(out, placement.Unmet{Broker: planned.ID,
+			out = append(out, placement.UnmetGoal{Broker: planned.ID,
 				Why: fmt.Sprintf(reasonFormat, current.After.Leaders, planned.After.Leaders, "leaders")})
 		}
 	}
@@ -119,7 +119,7 @@ func (c *planCheck) brokersWithTooFewReplicasOrLeaders(loads brokerLoads) (out [
 // planner creates no such steps, so the file was edited or has lost a line. A file in Kafka's format gets no warning, because
 // it states no operation, only the assignments that the user wants.
 func (p *Proposal) lostReplicasWarning() string {
-	if p.Operation.Mode == placement.Assigned || p.Operation.Mode == placement.ChangeReplicas {
+	if p.Operation.Mode == placement.UserAssignment || p.Operation.Mode == placement.ChangeReplicationFactor {
 		return ""
 	}
 	var names []string
@@ -132,5 +132,5 @@ func (p *Proposal) lostReplicasWarning() string {
 		return ""
 	}
 	return fmt.Sprintf("This plan lowers the replication factor of %s. If that is not intended, create the plan again.",
-		words.Named("partition", names, maxListedPartitions))
+		words.NounWithNames("partition", names, maxListedPartitions))
 }

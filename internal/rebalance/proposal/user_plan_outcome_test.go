@@ -39,7 +39,7 @@ func afterEdit(t *testing.T, op placement.Operation, edit func(*proposal.Proposa
 	if err != nil {
 		t.Fatal(err)
 	}
-	given, err := proposal.ReadGiven(bytes.NewReader(text))
+	given, err := proposal.ReadUserPlan(bytes.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,12 +80,12 @@ func TestEditedPlanIsReportedAsIncompleteIfItOmitsNecessaryMoves(t *testing.T) {
 		"a promoted broker gets too few leads": {placement.Operation{Mode: placement.PromoteBrokers, Brokers: []int32{2}}, keepOne, "Broker 2: it ends with 1 of the"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if p := afterEdit(t, c.op, func(*proposal.Proposal) {}); len(p.LeftOut)+len(p.Unmet) > 0 {
-				t.Fatalf("the plan is incomplete without the edit: %v, %v", p.LeftOut, p.Unmet)
+			if p := afterEdit(t, c.op, func(*proposal.Proposal) {}); len(p.LeftOut)+len(p.UnmetGoals) > 0 {
+				t.Fatalf("the plan is incomplete without the edit: %v, %v", p.LeftOut, p.UnmetGoals)
 			}
 			p := afterEdit(t, c.op, c.edit)
 			var out strings.Builder
-			if err := p.Write(&out, 1); err != nil || len(p.LeftOut)+len(p.Unmet) != 1 || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
+			if err := p.Write(&out, 1); err != nil || len(p.LeftOut)+len(p.UnmetGoals) != 1 || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
 				t.Errorf("%v, want only %q in\n%s", err, c.want, &out)
 			}
 		})

@@ -20,14 +20,14 @@ import (
 type Limits struct {
 	// Disk is the fraction of a disk that may be used. If it is zero, the plan's own limit or the default applies.
 	Disk float64
-	// MinInSync is min.insync.replicas by topic. It has to cover only the topics that Given.Shrinks returns.
+	// MinInSync is min.insync.replicas by topic. It has to cover only the topics that Given.TopicsLosingReplicas returns.
 	MinInSync map[string]int
 }
 
 // Propose returns a proposal with the steps of the plan that are not done yet, with the current sizes and throttles from
 // the snapshot. It is pure, and never picks other brokers: if a step cannot be done as the file describes it, the error
 // says why.
-func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
+func (g *UserPlan) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	if g.Reviewed != nil && g.Reviewed.ClusterID != s.ClusterID {
 		return nil, fmt.Errorf("it is the plan of cluster %s, and this is cluster %s", words.Quote(g.Reviewed.ClusterID), words.Printable(s.ClusterID))
 	}
@@ -37,12 +37,12 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	}
 	check := newPlanCheck(g, s, limits)
 	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: g.Operation(), Steps: []Step{}, Throttles: s.Throttles}
-	if out.Operation.Mode == placement.Assigned {
+	if out.Operation.Mode == placement.UserAssignment {
 		out.Operation.DiskLimit = cmp.Or(limits.Disk, out.Operation.DiskLimit)
 	}
 	var refusals problemList
 	loads := initialLoads(s, check.disks, out.Operation)
-	for i := range g.Targets {
+	for i := range g.TargetAssignments {
 		switch step, p, why := check.remainingStep(i); {
 		case why != "":
 			refusals.add("%s: %s", g.describeEntry(i), why)
@@ -64,16 +64,16 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	out.setTraffic(s.measurement(), nil)
 	if g.Reviewed != nil {
 		out.LeftOut = check.leftOutPartitions(out.Steps, includesTopic)
-		out.Unmet = append(check.unmetGoals(len(out.Steps)), check.brokersWithTooFewReplicasOrLeaders(loads)...)
+		out.UnmetGoals = append(check.unmetGoals(len(out.Steps)), check.brokersWithTooFewReplicasOrLeaders(loads)...)
 		out.copyReviewedTraffic(g.Reviewed)
 	}
 	return out, nil
 }
 
-// Shrinks returns the topics in which the plan lowers the replication factor of a partition.
-func (g *Given) Shrinks(s *Snapshot) []string {
+// TopicsLosingReplicas returns the topics in which the plan lowers the replication factor of a partition.
+func (g *UserPlan) TopicsLosingReplicas(s *Snapshot) []string {
 	topics := map[string]bool{}
-	for _, t := range g.Targets {
+	for _, t := range g.TargetAssignments {
 		if p := s.Partition(t.Topic, t.Partition); p != nil && len(t.Replicas) < len(p.Replicas) {
 			topics[t.Topic] = true
 		}
@@ -83,12 +83,12 @@ func (g *Given) Shrinks(s *Snapshot) []string {
 
 // Steps returns all steps of the plan, including those that are already done. Callers compare them with the cluster to
 // check that the whole plan has been carried out, regardless of who executed it.
-func (g *Given) Steps() []Step {
+func (g *UserPlan) Steps() []Step {
 	if g.Reviewed != nil {
 		return g.Reviewed.Steps
 	}
-	out := make([]Step, len(g.Targets))
-	for i, t := range g.Targets {
+	out := make([]Step, len(g.TargetAssignments))
+	for i, t := range g.TargetAssignments {
 		out[i] = Step{Topic: t.Topic, Partition: t.Partition, To: t.Replicas, LogDirs: t.LogDirs}
 		// When a step is compared with the cluster, log directories are checked only for the brokers in From. Kafka's
 		// format has no current assignment, so list all target brokers in From.
@@ -101,8 +101,8 @@ func (g *Given) Steps() []Step {
 
 // Covers reports whether the plan from the file asks for everything that the proposal p does. Both must have the same mode,
 // and each step of p must lead to a target assignment in the file.
-func (g *Given) Covers(p *Proposal) bool {
-	targets := slices.SortedFunc(slices.Values(g.Targets), compareTargets)
+func (g *UserPlan) Covers(p *Proposal) bool {
+	targets := slices.SortedFunc(slices.Values(g.TargetAssignments), compareTargets)
 	return p.Operation.Mode == g.Operation().Mode && !slices.ContainsFunc(p.Targets(), func(t Target) bool {
 		i, found := slices.BinarySearchFunc(targets, t, compareTargets)
 		for id, path := range t.LogDirs {
@@ -114,7 +114,7 @@ func (g *Given) Covers(p *Proposal) bool {
 
 // planCheck checks a plan from a file against the current state of a cluster.
 type planCheck struct {
-	*Given
+	*UserPlan
 	cluster *Snapshot
 	limits  Limits
 	disks   *diskUsage
@@ -127,10 +127,10 @@ type planCheck struct {
 	addedBytes map[diskID]int64
 }
 
-func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
+func newPlanCheck(g *UserPlan, s *Snapshot, limits Limits) *planCheck {
 	limits.Disk = cmp.Or(limits.Disk, g.Operation().DiskLimit, placement.DefaultDiskLimit)
 	c := &planCheck{
-		Given: g, cluster: s, limits: limits, disks: newDiskUsage(s), brokers: map[int32]*BrokerSnapshot{},
+		UserPlan: g, cluster: s, limits: limits, disks: newDiskUsage(s), brokers: map[int32]*BrokerSnapshot{},
 		reviewedRacks: map[int32]string{}, partitionCounts: map[string]int{}, addedBytes: map[diskID]int64{},
 	}
 	for i := range s.Brokers {
@@ -142,7 +142,7 @@ func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 	if g.Reviewed != nil {
 		for _, b := range g.Reviewed.Brokers {
 			// Before 4.0, Kafka does not report the rack of a broker that is down.
-			if b.Rack != "" || b.Closed != becauseBrokerIsDown {
+			if b.Rack != "" || b.WhyNoNewReplicas != becauseBrokerIsDown {
 				c.reviewedRacks[b.ID] = b.Rack
 			}
 		}
@@ -153,7 +153,7 @@ func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 // remainingStep returns the step that is still needed to reach Targets[i], or nil if the partition is there already. why is
 // set if the step cannot be done.
 func (c *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
-	t := &c.Targets[i]
+	t := &c.TargetAssignments[i]
 	p = c.cluster.Partition(t.Topic, t.Partition)
 	if p == nil {
 		return nil, nil, c.missingPartitionReason(t)
@@ -210,7 +210,7 @@ func isIntermediateAssignment(s *Step, replicas []int32) bool {
 	addedSoFar := brokerids.Without(replicas, s.From)
 	toAdd := brokerids.Without(s.To, s.From)
 	return len(addedSoFar) > 0 && len(addedSoFar) < len(toAdd) && len(brokerids.Without(addedSoFar, toAdd)) == 0 &&
-		len(brokerids.Without(brokerids.Both(s.From, s.To), replicas)) == 0 &&
+		len(brokerids.Without(brokerids.Intersection(s.From, s.To), replicas)) == 0 &&
 		len(replicas) >= len(s.From) && len(replicas) <= max(len(s.From), len(s.To))
 }
 
@@ -277,7 +277,7 @@ func (b *BrokerSnapshot) dirIndex(path string) int {
 
 func (c *planCheck) unknownBrokerReason(id int32) string {
 	known := words.List(slices.Sorted(maps.Keys(c.brokers)), 2*maxProblems)
-	if c.cluster.OnlyRunning {
+	if c.cluster.ListsOnlyRunningBrokers {
 		return fmt.Sprintf("there is no broker %d, or it does not run; the others are %s", id, known)
 	}
 	return fmt.Sprintf("there is no broker %d; the cluster has %s", id, known)
@@ -328,7 +328,7 @@ func (c *planCheck) describeLeaderProblem(step *Step) string {
 func (c *planCheck) describeReplicaProblem(step *Step, p *PartitionSnapshot) string {
 	added := brokerids.Without(step.To, step.From)
 	leaving := brokerids.Without(step.From, step.To)
-	outOfSync := brokerids.Both(step.To, p.OutOfSync)
+	outOfSync := brokerids.Intersection(step.To, p.OutOfSync)
 	switch minISR := c.limits.MinInSync[p.Topic]; {
 	case len(added) > 0 && p.Bytes < 0:
 		return fmt.Sprintf("none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))

@@ -31,8 +31,8 @@ func TestReassignmentFileIsReadInEverySupportedFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, text := range []string{goodFile, generated, string(written), `{"comment":"no version","author":null,"tool":{"flags":[null]},"partitions":[` + goodEntry + `]}`} {
-		got, err := proposal.ReadGiven(strings.NewReader(text))
-		if err != nil || !cmp.Equal(got.Targets, want) || got.Generated != (text == generated) {
+		got, err := proposal.ReadUserPlan(strings.NewReader(text))
+		if err != nil || !cmp.Equal(got.TargetAssignments, want) || got.Generated != (text == generated) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
@@ -102,7 +102,7 @@ func TestMalformedPlanOrReassignmentFileIsRefusedWithTheCause(t *testing.T) {
 		{`{"clusterID":"c","steps":[],"operation":{"mode":"full"},"later":1}`, `unknown field "later"`},
 		{step(`"partition":0,"from":[3],"to":[1],"logDirs":{"2":"/a"}`), "entry 1 (a-0): the log directory for broker 2"},
 	} {
-		if _, err := proposal.ReadGiven(strings.NewReader(c[0])); err == nil || !strings.Contains(err.Error(), c[1]) {
+		if _, err := proposal.ReadUserPlan(strings.NewReader(c[0])); err == nil || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.150q: got %v, want %q", c[0], err, c[1])
 		}
 	}
@@ -113,13 +113,13 @@ type endless struct{}
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
 func TestPlanFileLargerThan128MiBIsRefused(t *testing.T) {
-	if _, err := proposal.ReadGiven(endless{}); err == nil || !strings.Contains(err.Error(), "128 MiB") {
+	if _, err := proposal.ReadUserPlan(endless{}); err == nil || !strings.Contains(err.Error(), "128 MiB") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestPlanFilesWithWindowsEncodingsAreRead(t *testing.T) {
-	given := func(data []byte) (any, error) { return proposal.ReadGiven(bytes.NewReader(data)) }
+	given := func(data []byte) (any, error) { return proposal.ReadUserPlan(bytes.NewReader(data)) }
 	for name, c := range map[string]struct {
 		clean []byte
 		read  func([]byte) (any, error)
@@ -143,7 +143,7 @@ func TestPlanFilesWithWindowsEncodingsAreRead(t *testing.T) {
 }
 
 func TestPlanForAnotherClusterIsRefused(t *testing.T) {
-	given, err := proposal.ReadGiven(bytes.NewReader(stored.Second.File(t, "plan.json")))
+	given, err := proposal.ReadUserPlan(bytes.NewReader(stored.Second.File(t, "plan.json")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +181,7 @@ func TestPlanPrintedAsJSONIsAcceptedIfTheClusterHasNotChanged(t *testing.T) {
 	for seed := range uint64(100) {
 		s := crowded(rand.New(rand.NewPCG(seed, 1)))
 		for _, op := range []placement.Operation{
-			{Mode: placement.Full}, {Mode: placement.Relieve, DiskLimit: 0.7}, {Mode: placement.AddBrokers, Brokers: []int32{5}},
+			{Mode: placement.Full}, {Mode: placement.RelieveDisks, DiskLimit: 0.7}, {Mode: placement.AddBrokers, Brokers: []int32{5}},
 			{Mode: placement.RemoveBrokers, Brokers: []int32{0}}, {Mode: placement.RemoveBrokers, Brokers: []int32{0, 1}},
 			{Mode: placement.MoveTopics, Scope: placement.Scope{Topics: []string{"t"}, Brokers: []int32{2, 3, 4, 5}}},
 			{Mode: placement.RemoveDisks, Disks: map[int32][]string{1: {"/0"}}},
@@ -195,7 +195,7 @@ func TestPlanPrintedAsJSONIsAcceptedIfTheClusterHasNotChanged(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			given, err := proposal.ReadGiven(bytes.NewReader(text))
+			given, err := proposal.ReadUserPlan(bytes.NewReader(text))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -206,8 +206,8 @@ func TestPlanPrintedAsJSONIsAcceptedIfTheClusterHasNotChanged(t *testing.T) {
 			if diff := cmp.Diff(made.Steps, again.Steps, cmpopts.EquateEmpty()) + cmp.Diff(made.Brokers, again.Brokers); diff != "" {
 				t.Fatalf("seed %d, %+v (-made +given):\n%s", seed, op, diff)
 			}
-			if len(made.LeftOut)+len(made.Unmet) == 0 && len(again.LeftOut)+len(again.Unmet) > 0 {
-				t.Fatalf("seed %d, %+v: it is no longer complete: %v, %v", seed, op, again.LeftOut, again.Unmet)
+			if len(made.LeftOut)+len(made.UnmetGoals) == 0 && len(again.LeftOut)+len(again.UnmetGoals) > 0 {
+				t.Fatalf("seed %d, %+v: it is no longer complete: %v, %v", seed, op, again.LeftOut, again.UnmetGoals)
 			}
 		}
 	}

@@ -35,7 +35,7 @@ func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 	settings := input.settings
 	newPlan := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
-		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: settings.DiskLimit},
+		Operation: placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{}, DiskLimit: settings.DiskLimit},
 	}
 	factorsToPlan, plannedChanges := e.desiredFactors(snapshot)
 	for topic, id := range plannedChanges {
@@ -241,7 +241,7 @@ func (f *factorsPlan) planTopics(ctx context.Context, snapshot *proposal.Snapsho
 	if len(names) == 0 {
 		return
 	}
-	op := placement.Operation{Mode: placement.ChangeReplicas, Factors: make(map[string]int16, len(names)), DiskLimit: diskLimit}
+	op := placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: make(map[string]int16, len(names)), DiskLimit: diskLimit}
 	for _, name := range names {
 		op.Factors[name] = f.factors[name]
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// This file has Engine.Turn, which the owner of the Engine calls repeatedly to take the changes of replication factors a
+// This file has Engine.RunIteration, which the owner of the Engine calls repeatedly to take the changes of replication factors a
 // little further. A request is the desired replication factor of one topic, and is open until it has ended or expired. Many
 // requests are executed together as a batch, by one of two backends: Sluice itself (the builtin engine) or Cruise Control. The
 // Engine works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
@@ -71,8 +71,8 @@ func (e *Engine) reportStalled() {
 	if e.isIdle() {
 		e.stalledCopies = 0
 	}
-	if e.opts.Stalled != nil {
-		e.opts.Stalled(e.stalledCopies)
+	if e.opts.ReportStalledReplicas != nil {
+		e.opts.ReportStalledReplicas(e.stalledCopies)
 	}
 }
 
@@ -183,7 +183,7 @@ func (e *Engine) usesCruiseControl() bool { return e.backendOr("") == apiv1.Engi
 // advanceBuiltin lets the executor continue or stop the running plan, and cleans up if the plan has ended.
 func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
 	result := e.callBackend(ctx, stop,
-		moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
+		moves.Engine{RunIteration: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
 			p, err := e.runningPlan.executor.Turn(ctx, settings)
 			// The executor reports the plan as out of date if a tenth of its steps no longer apply, for example because a topic
 			// was deleted. That would stop the plan and cancel the copies of all topics. Clear the flag, and let the next plan
@@ -202,7 +202,7 @@ func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, 
 		return time.Second, result.Err
 	}
 	e.recordProgress(result.Progress)
-	return result.Again, nil
+	return result.NextCallDelay, nil
 }
 
 // needsNewPlan reports whether the requests need a new plan.
@@ -273,13 +273,13 @@ func (e *Engine) endPlan(p executor.Progress) {
 func (e *Engine) callBackend(ctx context.Context, stop bool, backend moves.Engine) moves.Result {
 	// The executor needs only the IDs of the cordoned brokers, not why each is cordoned.
 	result := e.moveRun.Move(ctx, backend,
-		executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.settings.Cordons), Demoted: e.settings.Demoted})
+		executor.Settings{Stop: stop, Cordons: moves.BrokerIDSet(e.settings.Cordons), Demoted: e.settings.Demoted})
 	e.stopTimedOut = result.State == moves.Abandoned
 	if leftovers := result.LeftBehind(); leftovers != "" && (e.isIdle() || e.stopTimedOut && !e.stopTimeoutReported) {
 		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind",
 			"cluster", e.opts.Name, "warning", leftovers)
-		if e.opts.LeftBehind != nil {
-			e.opts.LeftBehind(ctx, leftovers)
+		if e.opts.OnIncompleteCleanup != nil {
+			e.opts.OnIncompleteCleanup(ctx, leftovers)
 		}
 	}
 	e.stopTimeoutReported = e.stopTimedOut

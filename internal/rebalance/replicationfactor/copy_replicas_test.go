@@ -327,7 +327,7 @@ func TestNewFactorIsRefusedWhileTheTopicIsStillBeingReassigned(t *testing.T) {
 	e.begin("t", 2)
 	e.turns(2)
 	started := e.change("t", 3)
-	if !errors.Is(started.Err, replicationfactor.ErrLeftOut) || !strings.Contains(started.Err.Error(), "it is being reassigned already") {
+	if !errors.Is(started.Err, replicationfactor.ErrCannotChangeNow) || !strings.Contains(started.Err.Error(), "it is being reassigned already") {
 		t.Errorf("started %+v", started)
 	}
 	e.turns(0)
@@ -363,7 +363,7 @@ func TestFactorIncreaseOfASmallTopicDoesNotWaitForALargeTopic(t *testing.T) {
 func TestFactorChangeSkipsAndReportsPartitionsOnACordonedBroker(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0}, []int32{3}, []int32{3})
-	e.limits.Cordons = moves.Closed{3: moves.CordonedByAnnotation}
+	e.limits.Cordons = moves.ClosedBrokers{3: moves.CordonedByAnnotation}
 	started := e.change("t", 2)
 	for _, part := range []string{"partitions 1, 2: broker 3", "cordoned by annotation", "remove it from the annotation sluice.dev/cordon"} {
 		if started.Session == "" || !strings.Contains(started.Message, part) {
@@ -372,7 +372,7 @@ func TestFactorChangeSkipsAndReportsPartitionsOnACordonedBroker(t *testing.T) {
 	}
 	e.turns(0)
 	e.wantProgress("t", started.Session, replicationfactor.Unknown, "1 of 3 partitions have 2 replicas (33 %)", "partitions 1, 2: broker 3")
-	if started = e.change("t", 2); !errors.Is(started.Err, replicationfactor.ErrLeftOut) || !strings.Contains(started.Err.Error(), "partitions 1, 2: broker 3") {
+	if started = e.change("t", 2); !errors.Is(started.Err, replicationfactor.ErrCannotChangeNow) || !strings.Contains(started.Err.Error(), "partitions 1, 2: broker 3") {
 		t.Errorf("begun again: %+v", started)
 	}
 	e.limits.Cordons = nil
@@ -388,7 +388,7 @@ func TestBrokerGetsNoReplicasIfItIsDownOrCordonedOrFull(t *testing.T) {
 		want string
 	}{
 		"all of its directories are cordoned": {set: func(e *engine) { e.kafka.Cordon(1, "*") }, want: "broker 1 (cordoned)"},
-		"it is being removed":                 {set: func(e *engine) { e.limits.Cordons = moves.Closed{1: moves.Draining} }, want: "broker 1 (being removed: a scale-down is in progress)"},
+		"it is being removed":                 {set: func(e *engine) { e.limits.Cordons = moves.ClosedBrokers{1: moves.Draining} }, want: "broker 1 (being removed: a scale-down is in progress)"},
 		"it is fenced":                        {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Step(time.Minute) }, want: "broker 1 (fenced"},
 		"it does not answer":                  {set: func(e *engine) { e.kafka.unasked[1] = errors.New("not authorized, needs DESCRIBE") }, want: "broker 1 (of unknown disk size: not authorized, needs DESCRIBE)"},
 		"it is not registered":                {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Unregister(1) }, want: "only 1 hold a replica or can take one [0]"},
@@ -401,7 +401,7 @@ func TestBrokerGetsNoReplicasIfItIsDownOrCordonedOrFull(t *testing.T) {
 			tc.set(e)
 			e.wantWrites(0, func() {
 				started := e.change("t", 2)
-				if !errors.Is(started.Err, replicationfactor.ErrLeftOut) || !strings.Contains(started.Err.Error(), tc.want) {
+				if !errors.Is(started.Err, replicationfactor.ErrCannotChangeNow) || !strings.Contains(started.Err.Error(), tc.want) {
 					t.Errorf("started %+v, want %q", started, tc.want)
 				}
 				e.turns(0)
@@ -534,7 +534,7 @@ func TestBrokerCordonedDuringAFactorChangeGetsNoMoreReplicas(t *testing.T) {
 	e.topic("t", 10*gb, slices.Repeat([][]int32{{0}}, 20)...)
 	e.begin("t", 2)
 	e.turns(2)
-	e.limits.Cordons = moves.Closed{1: moves.Draining}
+	e.limits.Cordons = moves.ClosedBrokers{1: moves.Draining}
 	e.turns(0)
 	if !slices.ContainsFunc(e.partitionsOf("t"), func(p observed.Partition) bool { return len(p.Replicas) == 1 }) {
 		t.Error("it got all replicas")

@@ -23,7 +23,7 @@ import (
 
 // If a cluster uses Cruise Control, the Engine delegates the changes of replication factors to Cruise Control. The Engine keeps
 // a request for each topic that should change, which is open until it has ended or expired. It combines several requests into a
-// batch, which becomes one task of Cruise Control. Each iteration of the Engine (a call of Engine.Turn) starts or polls that
+// batch, which becomes one task of Cruise Control. Each iteration of the Engine (a call of Engine.RunIteration) starts or polls that
 // task.
 
 const (
@@ -65,11 +65,11 @@ const (
 	notSentYet      = false
 )
 
-// setCurrentBatch makes batch the one that Engine.Turn works on. begun says whether Cruise Control may already have received
+// setCurrentBatch makes batch the one that Engine.RunIteration works on. begun says whether Cruise Control may already have received
 // the batch. The caller holds e.mu.
 func (e *Engine) setCurrentBatch(batch *cruiseControlBatch, begun bool) {
 	batch.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(batch.At),
-		Kafka: e.kafka, Clock: e.opts.Clock, ID: batch.ID, Begun: begun}
+		Kafka: e.kafka, Clock: e.opts.Clock, ID: batch.ID, MayHaveStartedTask: begun}
 	batch.lastAnswerAt = e.opts.Clock.Now()
 	e.cruiseControlBatch = batch
 	e.backend = apiv1.EngineCruiseControl
@@ -84,7 +84,7 @@ func (e *Engine) enqueueForCruiseControl(c *changeReplicasCall, input planInput)
 	for name, factor := range c.factorsToPlan() {
 		if why := input.cruiseControlObstacle(c.topics[name], factor); why != "" {
 			delete(e.requests, name)
-			c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
+			c.failTopic(name, fmt.Errorf("%w: %s", ErrCannotChangeNow, why))
 			continue
 		}
 		// replicaRemoval tracks the replicas that Sluice removes itself. It is set in case the cluster stops using Cruise
@@ -105,7 +105,7 @@ func (input planInput) cruiseControlObstacle(topic observed.Topic, factor int16)
 	runningBrokers := 0
 	for _, b := range input.Brokers {
 		if addsReplicas && b.Cordoned {
-			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
+			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.CordonReason, "cordoned"), cmp.Or(b.CordonRemedy, "remove the cordon"))
 		}
 		if !b.Fenced {
 			runningBrokers++
@@ -137,7 +137,7 @@ func (input planInput) describeKeptCordonedReplica(p *observed.Partition, factor
 	for _, b := range input.Brokers {
 		if input.cordonedInKafka[b.ID] && slices.Contains(keptReplicas, b.ID) {
 			return fmt.Sprintf("Cruise Control would keep the replica of partition %d on broker %d, which is %s, and Kafka refuses that; %s",
-				p.ID, b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
+				p.ID, b.ID, cmp.Or(b.CordonReason, "cordoned"), cmp.Or(b.CordonRemedy, "remove the cordon"))
 		}
 	}
 	return ""
@@ -277,7 +277,7 @@ func (e *Engine) prepareBatch(ctx context.Context) error {
 			return err
 		}
 		batch := e.cruiseControlBatch
-		if batch == nil || batch.isClusterVerified || batch.execution.Begun {
+		if batch == nil || batch.isClusterVerified || batch.execution.MayHaveStartedTask {
 			return nil
 		}
 		err := e.verifyClusterByDryRun(ctx, batch)
@@ -309,19 +309,19 @@ func (e *Engine) failAllRequests(batch *cruiseControlBatch, why string) {
 // example after a restart, the same batch is not sent again, because users may have changed their topics since. A new batch is
 // built instead.
 func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Duration, error) {
-	if !stop && (e.cruiseControlBatch == nil || !e.cruiseControlBatch.execution.Begun) {
+	if !stop && (e.cruiseControlBatch == nil || !e.cruiseControlBatch.execution.MayHaveStartedTask) {
 		if err := e.prepareBatch(ctx); err != nil {
 			return e.handleBatchError(ctx, err)
 		}
 	}
 	batch := e.cruiseControlBatch
 	if batch == nil {
-		return ccexecutor.Interval, nil
+		return ccexecutor.PollInterval, nil
 	}
 	turn := func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
 		// Once the batch may have been sent, no second task must be started for it. That is unrelated to batch.isWithdrawn.
 		p, err := batch.execution.Turn(ctx,
-			ccexecutor.Order{Request: batch.request(), Stop: settings.Stop, Withdrawn: batch.execution.Begun})
+			ccexecutor.RebalanceSpec{Request: batch.request(), Stop: settings.Stop, NoNewTask: batch.execution.MayHaveStartedTask})
 		if err != nil {
 			return p, err
 		}
@@ -331,16 +331,16 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 		}
 		return p, err
 	}
-	result := e.callBackend(ctx, stop || e.mustStopBatch(ctx, batch), moves.Engine{Turn: turn, IsCruiseControl: true})
+	result := e.callBackend(ctx, stop || e.mustStopBatch(ctx, batch), moves.Engine{RunIteration: turn, IsCruiseControl: true})
 	switch {
 	case result.Err != nil:
 		return e.handleBatchError(ctx, result.Err)
 	case e.isIdle():
-		return ccexecutor.Interval, nil
+		return ccexecutor.PollInterval, nil
 	}
 	e.stalledCopies = result.Progress.Stalled
 	e.setWaitMessage(describeWait(result.Progress))
-	return result.Again, nil
+	return result.NextCallDelay, nil
 }
 
 // mustStopBatch reports whether a running batch has become unsafe. A batch that adds replicas must stop once a broker is
@@ -348,7 +348,7 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 // the change of one of its topics.
 func (e *Engine) mustStopBatch(ctx context.Context, batch *cruiseControlBatch) bool {
 	if batch.Adds {
-		settings, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
+		settings, _ := e.opts.ClusterSettings(ctx) // an error is no reason to cancel copies
 		return len(settings.Cordons) > 0
 	}
 	e.mu.Lock()
@@ -365,20 +365,20 @@ func describeWait(p executor.Progress) string {
 
 // handleBatchError returns errors that do not come from Cruise Control. After an error of Cruise Control, it keeps the batch
 // to try again. It gives the batch up only if both of these are true: Cruise Control has not answered for
-// moves.UnansweredStopLimit, and the cluster no longer uses that Cruise Control.
+// moves.UnansweredStopTimeout, and the cluster no longer uses that Cruise Control.
 func (e *Engine) handleBatchError(ctx context.Context, err error) (time.Duration, error) {
 	if _, isFromCruiseControl := errors.AsType[cruisecontrol.Error](err); !isFromCruiseControl || e.cruiseControlBatch == nil {
 		return 0, err
 	}
 	e.setWaitMessage(err.Error())
-	if e.opts.Clock.Since(e.cruiseControlBatch.lastAnswerAt) <= moves.UnansweredStopLimit {
-		return ccexecutor.Interval, nil
+	if e.opts.Clock.Since(e.cruiseControlBatch.lastAnswerAt) <= moves.UnansweredStopTimeout {
+		return ccexecutor.PollInterval, nil
 	}
-	settings, err := e.opts.Limits(ctx)
+	settings, err := e.opts.ClusterSettings(ctx)
 	if err == nil && settings.CruiseControl != e.cruiseControlBatch.At {
 		err = e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
-	return ccexecutor.Interval, err
+	return ccexecutor.PollInterval, err
 }
 
 // endBatch records the end of the current batch, if there is one. If the batch was stopped, its requests stay open. If a batch

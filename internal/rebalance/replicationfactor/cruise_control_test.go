@@ -110,7 +110,7 @@ func TestCruiseControlAddsNoReplicasWhileABrokerIsCordoned(t *testing.T) {
 	e.topic("higher", gb, []int32{0})
 	e.topic("lower", gb, []int32{0, 1})
 	e.begin("higher", 2)
-	e.limits.Cordons = moves.Closed{3: moves.Draining}
+	e.limits.Cordons = moves.ClosedBrokers{3: moves.Draining}
 	e.begin("lower", 1)
 	e.turns(0)
 	e.wantFactor("higher", 1)
@@ -127,7 +127,7 @@ func TestCruiseControlIsStoppedIfTheTargetBrokerIsCordoned(t *testing.T) {
 	e.begin("t", 2)
 	e.turns(2)
 	e.wantReplicas("t", []int32{0, 1})
-	e.limits.Cordons = moves.Closed{1: moves.CordonedByAnnotation}
+	e.limits.Cordons = moves.ClosedBrokers{1: moves.CordonedByAnnotation}
 	e.turns(0)
 	e.wantFactor("t", 1)
 }

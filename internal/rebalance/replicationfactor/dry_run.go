@@ -32,7 +32,7 @@ func (e *Engine) verifyClusterByDryRun(ctx context.Context, batch *cruiseControl
 	if err != nil {
 		return err
 	}
-	settings, err := e.opts.Limits(ctx)
+	settings, err := e.opts.ClusterSettings(ctx)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ type Limits struct {
 	// Namespace and Name identify the Kafka resource. They are empty if the cluster has no such resource.
 	Namespace, Name string
 	// Cordons maps each broker that takes no new replicas to the reason, such as a cordon or a scale-down.
-	Cordons moves.Closed
+	Cordons moves.ClosedBrokers
 	// Demoted are the brokers that must not become preferred leaders.
 	Demoted map[int32]bool
 	// DiskLimit is the fraction of a disk that may be used. Zero means the planner's default.
@@ -29,17 +29,17 @@ type Limits struct {
 	Paused string
 }
 
-// LimitsOf reads the Limits from policy, which holds a Kafka resource and its related resources.
-func LimitsOf(policy moves.Policy) (settings Limits, err error) {
+// ClusterSettingsOf reads the Limits from policy, which holds a Kafka resource and its related resources.
+func ClusterSettingsOf(policy moves.Policy) (settings Limits, err error) {
 	k := policy.Kafka
 	settings = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
 	blocker := policy.Blocker(moves.ReplicationFactor)
 	// The user has switched the Kafka resource to a Cruise Control whose URL is unknown. This Engine was created before that,
 	// and must not move replicas itself, because Cruise Control would undo the moves.
 	if blocker.Cause == moves.OtherEngine {
-		return settings, errors.New(blocker.Explain("no replica is moved"))
+		return settings, errors.New(blocker.MessageWithEffect("no replica is moved"))
 	}
-	settings.Paused = blocker.Explain("no replica is moved")
+	settings.Paused = blocker.MessageWithEffect("no replica is moved")
 	if settings.DiskLimit, err = policy.DiskLimit(); err != nil {
 		return settings, err
 	}
@@ -49,7 +49,7 @@ func LimitsOf(policy moves.Policy) (settings Limits, err error) {
 	if settings.Demoted, err = policy.Demoted(); err != nil {
 		return settings, err
 	}
-	settings.Cordons, err = policy.Closed()
+	settings.Cordons, err = policy.BrokersClosedToReplicas()
 	return settings, err
 }
 
@@ -64,7 +64,7 @@ func (e *Engine) refreshSettings(ctx context.Context) {
 		return
 	}
 	e.settingsReadAt = e.opts.Clock.Now()
-	switch settings, err := e.opts.Limits(ctx); {
+	switch settings, err := e.opts.ClusterSettings(ctx); {
 	case err == nil:
 		e.settings = settings
 	case settings.Name != "": // The Kafka resource was read, so Paused is valid.
@@ -74,12 +74,12 @@ func (e *Engine) refreshSettings(ctx context.Context) {
 
 // addCordons marks the given brokers as cordoned in a snapshot, as if Kafka had reported that. Changes of replication
 // factors then avoid these brokers even on Kafka versions that have no cordons.
-func addCordons(s *proposal.Snapshot, cordons moves.Closed) {
+func addCordons(s *proposal.Snapshot, cordons moves.ClosedBrokers) {
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		if c := cordons[b.ID]; c != moves.Open { // the zero value, Open, means that the broker may get replicas
+		if c := cordons[b.ID]; c != moves.NotClosed { // the zero value, Open, means that the broker may get replicas
 			b.Cordoned = true
-			b.Why, b.Remedy = c.Describe()
+			b.CordonReason, b.CordonRemedy = c.Describe()
 		}
 	}
 }

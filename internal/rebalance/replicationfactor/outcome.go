@@ -16,7 +16,7 @@ func (c *changeReplicasCall) topicResult(name, backend string) Started {
 	if message == "" || c.changingPartitions[name] > 0 {
 		return Started{Session: changeID{topicID: c.topics[name].ID, factor: c.factors[name]}.encode(backend), Message: message}
 	}
-	c.failTopic(name, fmt.Errorf("%w: %s", ErrLeftOut, message))
+	c.failTopic(name, fmt.Errorf("%w: %s", ErrCannotChangeNow, message))
 	return c.results[name]
 }
 
@@ -64,7 +64,7 @@ func describeReasons(reasons []partitionsReason) string {
 			texts = append(texts, fmt.Sprintf("%d more reasons", len(reasons)-i))
 			break
 		}
-		texts = append(texts, words.Named("partition", r.partitions, maxListedIDs)+": "+r.why)
+		texts = append(texts, words.NounWithNames("partition", r.partitions, maxListedIDs)+": "+r.why)
 	}
 	return strings.Join(texts, "; ")
 }

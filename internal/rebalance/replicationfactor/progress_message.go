@@ -73,7 +73,7 @@ func (e *Engine) topicProgress(name string, id changeID, topic observed.Topic) P
 		}
 		return Progress{State: Running, Message: message}
 	case counts.done == counts.total:
-		return Progress{State: Waiting, Message: message + ", but " + goal.Factor(topic.Partitions, name, id.factor).Why}
+		return Progress{State: Waiting, Message: message + ", but " + goal.CheckReplicationFactor(topic.Partitions, name, id.factor).Why}
 	case request == nil:
 		return Progress{State: Unknown, Message: message + ", and no reassignment is in flight"}
 	case request.endReason != "":
@@ -87,7 +87,7 @@ func (e *Engine) topicProgress(name string, id changeID, topic observed.Topic) P
 // isFactorReached reports whether a topic, as just read from Kafka, has the requested replication factor. This is the only way in
 // which a change counts as successful.
 func (id changeID) isFactorReached(name string, topic observed.Topic) bool {
-	return goal.Factor(topic.Partitions, name, id.factor).Answer == goal.Met
+	return goal.CheckReplicationFactor(topic.Partitions, name, id.factor).Answer == goal.Met
 }
 
 // whyWaiting says why the change of a topic is waiting, or returns "" if no reason is known. The caller holds e.mu.

@@ -42,11 +42,11 @@ func (e *Engine) readClusterAgain(ctx context.Context, snapshot *proposal.Snapsh
 	defer cancel()
 	var brokersToAsk []int32
 	for _, b := range snapshot.Brokers {
-		if !b.Fenced && b.Unread == "" { // no error in reading the broker for the snapshot
+		if !b.Fenced && b.DiskReadError == "" { // no error in reading the broker for the snapshot
 			brokersToAsk = append(brokersToAsk, b.ID)
 		}
 	}
-	answers := observed.AskEach(brokersToAsk, func(id int32) observed.Value[[]observed.LogDir] {
+	answers := observed.MapConcurrently(brokersToAsk, func(id int32) observed.Value[[]observed.LogDir] {
 		return observed.From(e.kafka.Replicas(timeoutCtx, id))
 	})
 	for id, answer := range answers {
@@ -89,7 +89,7 @@ func (r *secondReading) whyStale(s *proposal.Step) string {
 	for _, id := range r.answeringBrokers {
 		if !slices.Contains(s.From, id) && r.hasLog(id, p) {
 			// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
-			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same%s", id, observed.StrayLogs(r.snapshot.OnlyRunning))
+			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same%s", id, observed.StrayLogHint(r.snapshot.ListsOnlyRunningBrokers))
 		}
 	}
 	return ""

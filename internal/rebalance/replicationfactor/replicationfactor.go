@@ -75,8 +75,8 @@ type Engine struct {
 
 // New returns the Engine of a cluster.
 func New(kafka Kafka, opts Options) *Engine {
-	if opts.Limits == nil {
-		opts.Limits = func(context.Context) (Limits, error) { return Limits{}, nil }
+	if opts.ClusterSettings == nil {
+		opts.ClusterSettings = func(context.Context) (Limits, error) { return Limits{}, nil }
 	}
 	if opts.Store == nil {
 		opts.Store = noStore{}
@@ -111,8 +111,8 @@ type Store interface {
 type Options struct {
 	// Name is the name of the cluster. It appears in the messages of rebalances that wait for this Engine.
 	Name string
-	// Limits, if set, reads the cluster's settings, such as cordons, before each plan. No change begins if it fails.
-	Limits func(context.Context) (Limits, error)
+	// ClusterSettings, if set, reads the cluster's settings, such as cordons, before each plan. No change begins if it fails.
+	ClusterSettings func(context.Context) (Limits, error)
 	// CruiseControl returns the client of the Cruise Control that Limits selects.
 	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
 	// Store saves the current batch. Without a Store, throttles stay set if the process crashes.
@@ -120,11 +120,11 @@ type Options struct {
 	// Locks keeps this Engine and the rebalances of this process from moving replicas at the same time. If it is nil, the
 	// Engine uses locks that it shares with nobody.
 	Locks *moves.Locks
-	// Stalled, if set, is called at the end of Engine.Turn with the number of new replicas that make no progress.
-	Stalled func(copies int)
-	// LeftBehind, if set, is called with a message about throttles or reassignments that a batch could not clean up. The
+	// ReportStalledReplicas, if set, is called at the end of Engine.RunIteration with the number of new replicas that make no progress.
+	ReportStalledReplicas func(copies int)
+	// OnIncompleteCleanup, if set, is called with a message about throttles or reassignments that a batch could not clean up. The
 	// message cannot go into the status of a KafkaTopic, because the batch's KafkaTopics may have been deleted.
-	LeftBehind func(ctx context.Context, message string)
+	OnIncompleteCleanup func(ctx context.Context, message string)
 	// Clock defaults to the system clock.
 	Clock clock.PassiveClock
 }
@@ -139,9 +139,9 @@ func (noStore) Save(context.Context, []byte) error { return nil }
 var (
 	// ErrNoTopic means that a topic does not exist, as far as the broker knows.
 	ErrNoTopic = errors.New("the topic does not exist")
-	// ErrLeftOut means that none of a topic's partitions can be changed now; the message says
+	// ErrCannotChangeNow means that none of a topic's partitions can be changed now; the message says
 	// why, and what to do.
-	ErrLeftOut = errors.New("nothing can be changed now")
+	ErrCannotChangeNow = errors.New("nothing can be changed now")
 
 	errSwitchedToCruiseControl = errors.New("the cluster has changed its engine to Cruise Control")
 )
@@ -156,7 +156,7 @@ type planInput struct {
 }
 
 func (e *Engine) readPlanInput(ctx context.Context, kafka proposal.Kafka) (planInput, error) {
-	settings, err := e.opts.Limits(ctx)
+	settings, err := e.opts.ClusterSettings(ctx)
 	if err != nil {
 		return planInput{}, err
 	}

@@ -150,9 +150,9 @@ func newEngineOn(t testing.TB, opts simulated.Options) *engine {
 func (e *engine) restart() {
 	e.locks = &moves.Locks{}
 	e.Engine = replicationfactor.New(e.kafka, replicationfactor.Options{
-		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks, Stalled: func(copies int) { e.stalled = copies },
-		CruiseControl: func(at cruisecontrol.Location) ccexecutor.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
-		Limits:        func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
+		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks, ReportStalledReplicas: func(copies int) { e.stalled = copies },
+		CruiseControl:   func(at cruisecontrol.Location) ccexecutor.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
+		ClusterSettings: func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
 	})
 }
 

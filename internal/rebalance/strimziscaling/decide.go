@@ -27,8 +27,8 @@ type Input struct {
 	Stored Record
 	// Blocker is the reason why the policy forbids moving replicas now. The zero value means that moves are allowed.
 	Blocker moves.Blocker
-	// Pools has the brokers that are being removed, and the new ones.
-	Pools autorebalance.Scaling
+	// BrokerChanges has the brokers that are being removed, and the new ones.
+	BrokerChanges autorebalance.Scaling
 	// Request is the request from Stored, updated for the current annotations and node pools.
 	Request Request
 	// Approval is the value of the annotation sluice.dev/rebalance-approve, with which a user approves a proposal by its
@@ -37,7 +37,7 @@ type Input struct {
 	// IsExecuting reports that this process has begun to execute a plan.
 	IsExecuting bool
 
-	// Next is the emptying or filling that the brokers need next. The caller has to set it only if IsScaling or IsFree is
+	// Next is the emptying or filling that the brokers need next. The caller has to set it only if IsScaling or CanStartOperation is
 	// true.
 	Next autorebalance.Step
 	// CannotConnect says why Sluice has no access to Kafka; empty if it has.
@@ -51,8 +51,8 @@ func (in Input) IsScaling() bool {
 	return in.Stored.Running() && !in.Stored.Request.HasPlan() && !in.Blocker.Blocks()
 }
 
-// IsFree reports whether a new scaling or request may start: nothing is being executed or verified, and moves are allowed.
-func (in Input) IsFree() bool {
+// CanStartOperation reports whether a new scaling or request may start: nothing is being executed or verified, and moves are allowed.
+func (in Input) CanStartOperation() bool {
 	return !in.Stored.Running() && !in.IsExecuting && !in.Blocker.Blocks() && in.Stored.Operation.Mode == ""
 }
 
@@ -67,16 +67,16 @@ const (
 	StayBlocked
 	// PlanScaling plans Input.Next, and starts it.
 	PlanScaling
-	// MoveScaling continues the stored plan of a scaling, or stops it.
-	MoveScaling
+	// ExecuteScaling continues the stored plan of a scaling, or stops it.
+	ExecuteScaling
 	// VerifyScaling checks that the brokers of the stored operation are really empty or filled, after its moves have ended.
 	VerifyScaling
-	// ProposeRequest makes the proposal of the request.
-	ProposeRequest
+	// PlanRequest makes the proposal of the request.
+	PlanRequest
 	// StartRequest records that the approved proposal is being executed.
 	StartRequest
-	// MoveRequest continues the approved proposal, or stops it.
-	MoveRequest
+	// ExecuteRequest continues the approved proposal, or stops it.
+	ExecuteRequest
 	// StopUnrecorded stops a plan whose record was deleted during its execution. Only this process still knows the plan's
 	// replication throttles, so it has to remove them now.
 	StopUnrecorded
@@ -100,7 +100,7 @@ const PoolsChanged = "the brokers of the pools have changed"
 // WhyOutdated returns the message for stopping an operation that is no longer wanted: either the user has turned off its
 // auto-rebalance mode (add-brokers or remove-brokers), or the brokers of the node pools have changed.
 func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string {
-	if pools.IsOff(op.Mode) {
+	if pools.IsModeOff(op.Mode) {
 		return describeMissingMode(op.Mode)
 	}
 	return PoolsChanged
@@ -116,22 +116,22 @@ func describeMissingMode(mode string) string {
 // describeHeldScaleDown returns the message for a scale-down that waits for the user to empty the leaving brokers.
 func describeHeldScaleDown(leaving []int32) string {
 	return fmt.Sprintf("the scale-down waits for you to empty %s, because %s: add that mode, or run: %s",
-		words.Brokers(leaving, words.Few), describeMissingMode(apiv1.ModeRemoveBrokers),
+		words.Brokers(leaving, words.DefaultListLimit), describeMissingMode(apiv1.ModeRemoveBrokers),
 		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--remove-brokers", autorebalance.JoinIDs(leaving)))
 }
 
 // Decide returns the next action for a cluster. A plan that is being executed is finished or stopped before anything new
 // starts. A request is served only when no broker has to be emptied or filled.
 func Decide(in Input) Decision {
-	blockedMessage := in.Blocker.Explain("no replica is moved")
+	blockedMessage := in.Blocker.MessageWithEffect("no replica is moved")
 	switch {
 	case in.Stored.Running() && in.Stored.Request.HasPlan():
-		return Decision{Action: MoveRequest, Stop: cmp.Or(blockedMessage, whyRequestStops(in))}
+		return Decision{Action: ExecuteRequest, Stop: cmp.Or(blockedMessage, whyRequestStops(in))}
 	// The running operation was planned for a set of brokers that has changed since.
-	case in.IsScaling() && in.Pools.Outdates(in.Stored.Operation, in.Next):
-		return Decision{Action: MoveScaling, Stop: WhyOutdated(in.Stored.Operation, in.Pools)}
+	case in.IsScaling() && in.BrokerChanges.Invalidates(in.Stored.Operation, in.Next):
+		return Decision{Action: ExecuteScaling, Stop: WhyOutdated(in.Stored.Operation, in.BrokerChanges)}
 	case in.Stored.Running():
-		return Decision{Action: MoveScaling, Stop: blockedMessage}
+		return Decision{Action: ExecuteScaling, Stop: blockedMessage}
 	case in.IsExecuting:
 		return Decision{Action: StopUnrecorded}
 	case in.Blocker.Blocks():
@@ -142,8 +142,8 @@ func Decide(in Input) Decision {
 		return Decision{State: CannotConnect, Message: in.CannotConnect}
 	case in.Next.Mode == "":
 		return decideWithoutScaling(in)
-	case in.Next.Waits != "":
-		return Decision{State: Waiting, Message: in.Next.String() + ": " + in.Next.Waits, NeedsUser: in.Next.Overdue}
+	case in.Next.WaitReason != "":
+		return Decision{State: Waiting, Message: in.Next.String() + ": " + in.Next.WaitReason, NeedsUser: in.Next.WaitIsOverdue}
 	case in.RecentFailure != "":
 		return Decision{State: Waiting, Message: in.RecentFailure, NeedsUser: true}
 	}
@@ -152,17 +152,17 @@ func Decide(in Input) Decision {
 
 func decideWithoutScaling(in Input) Decision {
 	switch {
-	case in.Pools.Unnamed:
+	case in.BrokerChanges.AwaitsNodeIDs:
 		return Decision{State: Waiting, Message: "waiting for Strimzi to add the brokers that the pools ask for"}
-	case in.Pools.AwaitsUser():
-		return Decision{State: Waiting, Reason: ReasonHeld, Message: describeHeldScaleDown(in.Pools.Leaving)}
-	case in.Pools.Drained:
-		return Decision{State: Idle, Message: SuccessMessage(autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: in.Pools.Leaving})}
+	case in.BrokerChanges.AwaitsManualDrain():
+		return Decision{State: Waiting, Reason: ReasonHeld, Message: describeHeldScaleDown(in.BrokerChanges.Leaving)}
+	case in.BrokerChanges.Drained:
+		return Decision{State: Idle, Message: SuccessMessage(autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: in.BrokerChanges.Leaving})}
 	case in.Request.Text == "":
 		return Decision{State: Idle, Message: "no broker needs to be emptied or filled"}
 	case in.Request.State == apiv1.RebalancePendingProposal:
-		return Decision{Action: ProposeRequest}
-	case in.Request.Starts(in.Stored.Plan, in.Approval):
+		return Decision{Action: PlanRequest}
+	case in.Request.ShouldStart(in.Stored.PlanLocation, in.Approval):
 		return Decision{Action: StartRequest}
 	}
 	state, message := in.Request.Status(in.Approval)
@@ -186,7 +186,7 @@ func blockedState(b moves.Blocker) string {
 	switch b.Cause {
 	case moves.NotEnabled:
 		return Idle
-	case moves.NotStarted:
+	case moves.ClusterNotStarted:
 		return Waiting
 	}
 	return Paused
@@ -227,10 +227,12 @@ func describeOutcome(op autorebalance.Operation, oneBroker, severalBrokers strin
 	return op.String() + ": " + severalBrokers
 }
 
-// FillsClosedBroker reports whether a plan should add replicas to a broker that could not take any when the plan was made, for
-// example because it was down. Broker.Closed then has the reason, and the plan gives that broker nothing. Checking the cluster
+// TargetsUnavailableBroker reports whether a plan should add replicas to a broker that could not take any when the plan was made, for
+// example because it was down. Broker.WhyNoNewReplicas then has the reason, and the plan gives that broker nothing. Checking the cluster
 // afterward may not reveal that: the broker may be back, with enough replicas to pass the check but fewer than its share.
-func FillsClosedBroker(p *proposal.Proposal) bool {
+func TargetsUnavailableBroker(p *proposal.Proposal) bool {
 	return p.Operation.Mode == placement.AddBrokers &&
-		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })
+		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool {
+			return b.WhyNoNewReplicas != "" && slices.Contains(p.Operation.Brokers, b.ID)
+		})
 }

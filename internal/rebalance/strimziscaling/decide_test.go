@@ -11,13 +11,13 @@ import (
 )
 
 func TestSluiceStartsContinuesOrStopsReassignmentsAsStrimziPoolsAndRequestsChange(t *testing.T) {
-	plan := kafkarebalance.Plan{Count: 1}
-	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: []int32{2}, Among: []int32{0, 1}}
+	plan := kafkarebalance.PlanLocation{ConfigMapCount: 1}
+	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: []int32{2}, EligibleBrokers: []int32{0, 1}}
 	next := autorebalance.Step{Operation: removal}
 	shrinking := autorebalance.Scaling{Staying: []int32{0, 1}, Leaving: []int32{2}}
-	emptying := Record{State: Emptying, Operation: removal, Plan: plan}
+	emptying := Record{State: Emptying, Operation: removal, PlanLocation: plan}
 	proposed := Request{Text: "full", State: apiv1.RebalanceProposalReady}
-	rebalancing := Record{State: string(apiv1.RebalanceRebalancing), Plan: plan, Request: proposed.Started()}
+	rebalancing := Record{State: string(apiv1.RebalanceRebalancing), PlanLocation: plan, Request: proposed.AsStarted()}
 	paused := moves.Blocker{Cause: moves.MovesPaused}
 	for name, c := range map[string]struct {
 		in     Input
@@ -27,18 +27,18 @@ func TestSluiceStartsContinuesOrStopsReassignmentsAsStrimziPoolsAndRequestsChang
 	}{
 		"nothing to do":                                        {state: Idle},
 		"a broker has to be emptied":                           {in: Input{Next: next}, action: PlanScaling},
-		"a scaling goes before a request":                      {in: Input{Next: next, Request: proposed.Pending("")}, action: PlanScaling},
+		"a scaling goes before a request":                      {in: Input{Next: next, Request: proposed.AsPending("")}, action: PlanScaling},
 		"a failure is not repeated at once":                    {in: Input{Next: next, RecentFailure: "full disks"}, state: Waiting},
 		"nothing is planned without access":                    {in: Input{Next: next, CannotConnect: "denied"}, state: CannotConnect},
-		"a scaling continues":                                  {in: Input{Stored: emptying, Pools: shrinking, Next: next}, action: MoveScaling},
-		"a reverted scaling stops":                             {in: Input{Stored: emptying, Pools: autorebalance.Scaling{Staying: []int32{0, 1, 2}}}, action: MoveScaling, stops: true},
-		"a pause first stops the copies":                       {in: Input{Stored: emptying, Blocker: paused}, action: MoveScaling, stops: true},
+		"a scaling continues":                                  {in: Input{Stored: emptying, BrokerChanges: shrinking, Next: next}, action: ExecuteScaling},
+		"a reverted scaling stops":                             {in: Input{Stored: emptying, BrokerChanges: autorebalance.Scaling{Staying: []int32{0, 1, 2}}}, action: ExecuteScaling, stops: true},
+		"a pause first stops the copies":                       {in: Input{Stored: emptying, Blocker: paused}, action: ExecuteScaling, stops: true},
 		"and then shows":                                       {in: Input{Blocker: paused}, action: StayBlocked, state: Paused},
 		"finished moves are verified":                          {in: Input{Stored: Record{State: Emptying, Operation: removal}}, action: VerifyScaling},
 		"a deleted record stops its plan, also during a pause": {in: Input{IsExecuting: true, Blocker: paused}, action: StopUnrecorded},
-		"an approval starts its proposal":                      {in: Input{Stored: Record{Plan: plan, Request: proposed}, Request: proposed, Approval: plan.ID()}, action: StartRequest},
-		"but no other":                                         {in: Input{Stored: Record{Plan: plan, Request: proposed}, Request: proposed, Approval: "p-old"}, state: "ProposalReady"},
-		"a withdrawn request stops":                            {in: Input{Stored: rebalancing}, action: MoveRequest, stops: true},
+		"an approval starts its proposal":                      {in: Input{Stored: Record{PlanLocation: plan, Request: proposed}, Request: proposed, Approval: plan.ID()}, action: StartRequest},
+		"but no other":                                         {in: Input{Stored: Record{PlanLocation: plan, Request: proposed}, Request: proposed, Approval: "p-old"}, state: "ProposalReady"},
+		"a withdrawn request stops":                            {in: Input{Stored: rebalancing}, action: ExecuteRequest, stops: true},
 	} {
 		if d := Decide(c.in); d.Action != c.action || d.State != c.state || (d.Stop != "") != c.stops {
 			t.Errorf("%s: got %+v", name, d)

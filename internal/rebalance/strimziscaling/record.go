@@ -63,12 +63,12 @@ type Record struct {
 	// Operation is the emptying or filling that is running, or whose result is being checked. It is the zero value unless
 	// State is Emptying or Filling.
 	Operation autorebalance.Operation
-	// Known are the brokers that already have their share of replicas, so that any other broker counts as new. It is nil if
+	// KnownBrokers are the brokers that already have their share of replicas, so that any other broker counts as new. It is nil if
 	// this list has not been recorded.
-	Known []int32
-	// Plan says in which ConfigMaps the current proposal (the plan of reassignments) is stored. If it counts zero ConfigMaps,
+	KnownBrokers []int32
+	// PlanLocation says in which ConfigMaps the current proposal (the plan of reassignments) is stored. If it counts zero ConfigMaps,
 	// there is no proposal.
-	Plan kafkarebalance.Plan
+	PlanLocation kafkarebalance.PlanLocation
 	// Request is the rebalance that a user has asked for.
 	Request Request
 }
@@ -92,7 +92,7 @@ func StateOf(mode string) string {
 
 // Running reports whether a proposal is being executed.
 func (s Record) Running() bool {
-	return s.Plan.Count > 0 && (!s.Request.HasPlan() || s.State == string(apiv1.RebalanceRebalancing))
+	return s.PlanLocation.ConfigMapCount > 0 && (!s.Request.HasPlan() || s.State == string(apiv1.RebalanceRebalancing))
 }
 
 // Data returns the data of the ConfigMap that stores the record. before is the ConfigMap's current data, whose unknown keys
@@ -101,18 +101,18 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	data := map[string]string{}
 	maps.Copy(data, before)
 	r := s.Request
-	plan := s.Plan
+	plan := s.PlanLocation
 	waitingPlan := ""
-	if plan.Count > 0 && !s.Running() {
+	if plan.ConfigMapCount > 0 && !s.Running() {
 		waitingPlan = plan.String()
 		// keyPlan gets the location of the next proposal, which has zero ConfigMaps, so that there is nothing to execute.
 		plan = plan.Next()
 	}
 	for key, value := range map[string]string{
 		keyState: s.State, keyMessage: s.Message, keyReason: s.Reason, keyPlan: plan.String(), keyWaitingPlan: waitingPlan, keyKnownBrokers: "",
-		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyPlannedForBrokers: autorebalance.JoinIDs(s.Operation.Among),
+		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyPlannedForBrokers: autorebalance.JoinIDs(s.Operation.EligibleBrokers),
 		keyRequest: r.Text, keyRequestState: string(r.State), keyRequestMessage: r.Message,
-		keyProposalID: r.ID, keyProposalTable: r.Table, keyProposalBrokers: autorebalance.JoinIDs(r.Among),
+		keyProposalID: r.ID, keyProposalTable: r.Table, keyProposalBrokers: autorebalance.JoinIDs(r.PlannedForBrokers),
 		kafkarebalance.KeyPercent: progress[kafkarebalance.KeyPercent], kafkarebalance.KeyMinutes: progress[kafkarebalance.KeyMinutes], kafkarebalance.KeyState: progress[kafkarebalance.KeyState],
 	} {
 		data[key] = value
@@ -123,8 +123,8 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	if !s.Since.IsZero() {
 		data[keySince] = s.Since.UTC().Format(time.RFC3339)
 	}
-	if s.Known != nil {
-		data[keyKnownBrokers] = autorebalance.JoinIDs(s.Known)
+	if s.KnownBrokers != nil {
+		data[keyKnownBrokers] = autorebalance.JoinIDs(s.KnownBrokers)
 	}
 	return data
 }
@@ -132,16 +132,16 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 // ParseRecord reads what Data wrote. It returns an error for an unknown value, which a user or a later version of Sluice
 // may have written.
 func ParseRecord(data map[string]string) (Record, error) {
-	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyWaitingPlan], data[keyPlan]))}
+	s := Record{State: data[keyState], Message: data[keyMessage], PlanLocation: kafkarebalance.ParsePlanLocation(cmp.Or(data[keyWaitingPlan], data[keyPlan]))}
 	s.Reason = data[keyReason]
 	s.Since, _ = time.Parse(time.RFC3339, data[keySince]) // The time is only shown to users, so an invalid one is ignored.
 	s.Request = Request{
 		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
-		ID: data[keyProposalID], Table: data[keyProposalTable], Among: autorebalance.ParseIDs(data[keyProposalBrokers]),
+		ID: data[keyProposalID], Table: data[keyProposalTable], PlannedForBrokers: autorebalance.ParseIDs(data[keyProposalBrokers]),
 	}
-	s.Known = autorebalance.ParseIDs(data[keyKnownBrokers])
+	s.KnownBrokers = autorebalance.ParseIDs(data[keyKnownBrokers])
 	if text, isSet := data[keyKnownBrokers]; isSet && text == "" {
-		s.Known = []int32{} // An empty list, unlike a missing one, means that all brokers are new.
+		s.KnownBrokers = []int32{} // An empty list, unlike a missing one, means that all brokers are new.
 	}
 	s.Operation = s.parseOperation(data)
 	for _, v := range []struct {
@@ -149,9 +149,9 @@ func ParseRecord(data map[string]string) (Record, error) {
 		isValid bool
 	}{
 		{keyState, slices.Contains(scalingStates, s.State) || slices.Contains(requestStates, apiv1.RebalanceState(s.State))},
-		{keyPlan, kafkarebalance.IsPlan(data[keyPlan])},
-		{keyWaitingPlan, kafkarebalance.IsPlan(data[keyWaitingPlan])},
-		{keyKnownBrokers, s.Known != nil},
+		{keyPlan, kafkarebalance.IsPlanLocation(data[keyPlan])},
+		{keyWaitingPlan, kafkarebalance.IsPlanLocation(data[keyWaitingPlan])},
+		{keyKnownBrokers, s.KnownBrokers != nil},
 		{keyBrokers, autorebalance.ParseIDs(data[keyBrokers]) != nil},
 		{keyRequestState, slices.Contains(requestStates, s.Request.State)},
 	} {
@@ -159,7 +159,7 @@ func ParseRecord(data map[string]string) (Record, error) {
 			return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", v.key, data[v.key])
 		}
 	}
-	if s.Request.State == "" || s.Request.HasPlan() && s.Plan.Count == 0 {
+	if s.Request.State == "" || s.Request.HasPlan() && s.PlanLocation.ConfigMapCount == 0 {
 		s.Request = Request{} // The request is incomplete. It is rebuilt from the Kafka's annotation, and proposed again.
 	}
 	return s, nil
@@ -167,9 +167,9 @@ func ParseRecord(data map[string]string) (Record, error) {
 
 // parseOperation returns the emptying or filling that the data describes, or the zero value if there is none.
 func (s Record) parseOperation(data map[string]string) (none autorebalance.Operation) {
-	op := autorebalance.Operation{Brokers: autorebalance.ParseIDs(data[keyBrokers]), Among: autorebalance.ParseIDs(data[keyPlannedForBrokers])}
-	if op.Among == nil {
-		op.Among = s.Known
+	op := autorebalance.Operation{Brokers: autorebalance.ParseIDs(data[keyBrokers]), EligibleBrokers: autorebalance.ParseIDs(data[keyPlannedForBrokers])}
+	if op.EligibleBrokers == nil {
+		op.EligibleBrokers = s.KnownBrokers
 	}
 	switch {
 	case len(op.Brokers) == 0:
@@ -178,7 +178,7 @@ func (s Record) parseOperation(data map[string]string) (none autorebalance.Opera
 		op.Mode = apiv1.ModeRemoveBrokers
 	case s.State == Filling:
 		op.Mode = apiv1.ModeAddBrokers
-		op.Among = brokerids.Union(op.Among, op.Brokers)
+		op.EligibleBrokers = brokerids.Union(op.EligibleBrokers, op.Brokers)
 	default:
 		return none
 	}

@@ -26,8 +26,8 @@ type Request struct {
 	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
 	// has the IDs of the brokers that the proposal was planned for: all brokers of the node pools at that time, except those
 	// that were being removed.
-	ID, Table string
-	Among     []int32
+	ID, Table         string
+	PlannedForBrokers []int32
 }
 
 var requestStates = []apiv1.RebalanceState{
@@ -56,15 +56,15 @@ func (r Request) Update(text string, pools autorebalance.Scaling) Request {
 	case text == "":
 		return Request{}
 	case text != r.Text:
-		return Request{Text: text}.Pending("a proposal is made as soon as nothing else has to be moved")
-	case r.HasPlan() && (!pools.Settled() || !slices.Equal(r.Among, pools.Staying)):
-		return r.Pending("brokers are being added or removed; a new proposal is made when that is done")
+		return Request{Text: text}.AsPending("a proposal is made as soon as nothing else has to be moved")
+	case r.HasPlan() && (!pools.Settled() || !slices.Equal(r.PlannedForBrokers, pools.Staying)):
+		return r.AsPending("brokers are being added or removed; a new proposal is made when that is done")
 	}
 	return r
 }
 
-// Pending returns the request in the state PendingProposal, without its proposal.
-func (r Request) Pending(why string) Request {
+// AsPending returns the request in the state PendingProposal, without its proposal.
+func (r Request) AsPending(why string) Request {
 	return Request{Text: r.Text, State: apiv1.RebalancePendingProposal, Message: why}
 }
 
@@ -73,17 +73,17 @@ func (r Request) Refused(why string) Request {
 	return Request{Text: r.Text, State: apiv1.RebalanceNotReady, Message: why + retryHint}
 }
 
-// Starts reports whether the request's stored proposal should be executed now. That is the case if the user has approved its
+// ShouldStart reports whether the request's stored proposal should be executed now. That is the case if the user has approved its
 // ID, or if it was already being executed when a pause interrupted it.
-func (r Request) Starts(storedPlan kafkarebalance.Plan, approvedID string) bool {
+func (r Request) ShouldStart(storedPlan kafkarebalance.PlanLocation, approvedID string) bool {
 	return r.State == apiv1.RebalanceRebalancing || r.State == apiv1.RebalanceProposalReady && approvedID == storedPlan.ID()
 }
 
-// Proposed returns the request with the proposal p. The caller has to store p only if the returned state is ProposalReady.
+// WithProposal returns the request with the proposal p. The caller has to store p only if the returned state is ProposalReady.
 //
 // verdict says whether the cluster already is as requested, and matters only if p has no reassignments. isReplanning means
 // that an earlier, approved proposal has left work undone, and that p covers the rest.
-func (r Request) Proposed(p *proposal.Proposal, throttle int64, verdict goal.Verdict, isReplanning bool) (Request, error) {
+func (r Request) WithProposal(p *proposal.Proposal, throttle int64, verdict goal.Verdict, isReplanning bool) (Request, error) {
 	report := kafkarebalance.Summary(p, throttle)
 	report.State = apiv1.RebalanceProposalReady
 	if len(p.Steps) == 0 {
@@ -97,18 +97,18 @@ func (r Request) Proposed(p *proposal.Proposal, throttle int64, verdict goal.Ver
 	return r.withReport(report), err
 }
 
-// Started returns the request after its approval.
-func (r Request) Started() Request {
+// AsStarted returns the request after its approval.
+func (r Request) AsStarted() Request {
 	r.State = apiv1.RebalanceRebalancing
 	r.Message = "proposal " + r.ID + " is approved, and its replicas are being moved"
 	return r
 }
 
-// Ended returns the request after a plan that has ended without being stopped.
-func (r Request) Ended(result moves.Result) Request {
-	report, _ := kafkarebalance.ReportOf(result, retryHint)
+// AsEnded returns the request after a plan that has ended without being stopped.
+func (r Request) AsEnded(result moves.Result) Request {
+	report, _ := kafkarebalance.ReportForResult(result, retryHint)
 	if result.State == moves.Replanning {
-		r = r.Pending("")
+		r = r.AsPending("")
 	}
 	return r.withReport(report)
 }

@@ -66,8 +66,8 @@ type Read struct {
 	// Lag is the consumer lag in offsets. It is negative if the group has committed nothing.
 	Lag   int64
 	Doubt string
-	// MaxError is the largest possible error of Bytes, in bytes per second. It is set only if Doubt is set.
-	MaxError float64
+	// MarginOfError is the largest possible error of Bytes, in bytes per second. It is set only if Doubt is set.
+	MarginOfError float64
 	// Stalled reports that Member has consumer lag and commits nothing. Blocked reports that an open transaction is the
 	// cause.
 	Stalled, Blocked bool
@@ -166,7 +166,7 @@ func (s *Sampler) addRead(activity *PartitionActivity, g *group, consumer *consu
 		read.Doubt = UnknownFetchSource
 	}
 	if read.Doubt != "" {
-		read.MaxError = max(read.Bytes, activity.Bytes) + p.maxUnnoticedBytes(read)/w.seconds()
+		read.MarginOfError = max(read.Bytes, activity.Bytes) + p.maxUnnoticedBytes(read)/w.seconds()
 	}
 	blindSpots.add(read.Doubt, g.Name)
 	if consumer.progress != nil && consumer.progress.laggedAt >= w.from {

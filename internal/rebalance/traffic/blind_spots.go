@@ -171,7 +171,7 @@ func (s *Sampler) describeBlindSpots(affected affectedNamesByReason, messageOver
 			names[i] = words.CutMiddle(words.Quote(names[i]), maxNameLength)
 		}
 		spots = append(spots, BlindSpot{m.reason,
-			fmt.Sprintf(cmp.Or(messageOverrides[m.reason], m.text), words.Named(m.noun, names, maxNamesInMessage))})
+			fmt.Sprintf(cmp.Or(messageOverrides[m.reason], m.text), words.NounWithNames(m.noun, names, maxNamesInMessage))})
 	}
 	return append(spots, BlindSpot{ConsumersWithoutGroup, "Consumers that neither join a group nor commit are not measured."})
 }

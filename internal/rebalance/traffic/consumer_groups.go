@@ -107,7 +107,7 @@ func (s *Sampler) newGroupUpdate() *groupUpdate {
 func (s *Sampler) refreshGroups(ctx context.Context) {
 	u := s.newGroupUpdate()
 	s.ignoredGroup = ""
-	s.groupErrors = observed.AskEach(slices.Sorted(maps.Keys(s.ledByRunningBroker)), func(broker int32) error {
+	s.groupErrors = observed.MapConcurrently(slices.Sorted(maps.Keys(s.ledByRunningBroker)), func(broker int32) error {
 		if err := s.sampleErrByBroker[broker]; err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func (s *Sampler) describeGroupsThatMayLag(ctx context.Context) {
 			byCoordinator[g.coordinator] = append(byCoordinator[g.coordinator], g.ListedGroup)
 		}
 	}
-	observed.AskEach(slices.Collect(maps.Keys(byCoordinator)), func(broker int32) struct{} {
+	observed.MapConcurrently(slices.Collect(maps.Keys(byCoordinator)), func(broker int32) struct{} {
 		u.describeGroups(ctx, broker, byCoordinator[broker])
 		return struct{}{}
 	})

@@ -19,7 +19,7 @@ type Kafka interface {
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
 	// Storage returns the topic configs that affect the size of a topic's logs: compaction and compression.
-	Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error)
+	Storage(ctx context.Context, topics []string) (map[string]observed.CompactionAndCompression, error)
 	// Replicas returns a broker's log directories, each with the replicas in it and their sizes.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)

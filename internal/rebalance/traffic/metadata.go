@@ -19,7 +19,7 @@ const configRefreshInterval = 15 * time.Minute
 // and compression.
 type topic struct {
 	id            string
-	storage       observed.Value[observed.Storage]
+	storage       observed.Value[observed.CompactionAndCompression]
 	configsReadAt time.Time
 }
 

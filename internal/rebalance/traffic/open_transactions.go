@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// StableOffsetReader reads the last stable offsets of the partitions that a broker leads.
-type StableOffsetReader interface {
+// LastStableOffsetReader reads the last stable offsets of the partitions that a broker leads.
+type LastStableOffsetReader interface {
 	StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
@@ -19,7 +19,7 @@ type StableOffsetReader interface {
 //
 // The last stable offset is requested only for partitions whose consumers have stopped committing. If a leader does not
 // answer, its consumers are reported as stalled without a cause.
-func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetReader) {
+func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka LastStableOffsetReader) {
 	// A consumption is the state of one consumer group on one partition.
 	stalledConsumers, byLeader := map[*consumption]observed.TopicPartition{}, map[int32][]observed.TopicPartition{}
 	for _, g := range s.groups {
@@ -34,7 +34,7 @@ func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka StableOffsetRe
 		}
 	}
 	stableOffsets := map[observed.TopicPartition]int64{}
-	for _, answer := range observed.AskEach(slices.Collect(maps.Keys(byLeader)), func(leader int32) map[observed.TopicPartition]int64 {
+	for _, answer := range observed.MapConcurrently(slices.Collect(maps.Keys(byLeader)), func(leader int32) map[observed.TopicPartition]int64 {
 		offsets, _ := kafka.StableOffsets(ctx, leader, byLeader[leader])
 		return offsets
 	}) {

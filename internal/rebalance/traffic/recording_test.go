@@ -52,11 +52,11 @@ func (r *replay) Partitions(context.Context) (out []observed.Partition, _ error)
 	return out, nil
 }
 
-func (r *replay) Storage(_ context.Context, topics []string) (map[string]observed.Storage, error) {
-	out := map[string]observed.Storage{}
+func (r *replay) Storage(_ context.Context, topics []string) (map[string]observed.CompactionAndCompression, error) {
+	out := map[string]observed.CompactionAndCompression{}
 	for _, name := range topics {
 		if r.options {
-			out[name] = observed.Storage{Compacted: strings.HasPrefix(name, "compact"), Recompressed: name == "recompressed"}
+			out[name] = observed.CompactionAndCompression{Compacted: strings.HasPrefix(name, "compact"), Recompressed: name == "recompressed"}
 		}
 	}
 	return out, nil

@@ -84,7 +84,7 @@ func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 // sampleLogs calls readLogs for all running brokers concurrently. It fails if no broker answers.
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
 	brokers := slices.Sorted(maps.Keys(s.ledByRunningBroker))
-	samples := observed.AskEach(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
+	samples := observed.MapConcurrently(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
 	var firstErr error
 	for _, broker := range brokers {
 		if samples[broker].err == nil {

@@ -28,7 +28,7 @@ func (q *Queue[K]) AddAll(keys []K) {
 // the backlog is empty.
 func (q *Queue[K]) moveBacklogToReady(n int) {
 	for targetLen := q.ready.len() + n; len(q.backlog.keys) > 0 && q.ready.len() < targetLen; {
-		q.add(q.backlog.keys[0], Resync, q.backlog.queuedAt)
+		q.add(q.backlog.keys[0], PriorityResync, q.backlog.queuedAt)
 		q.backlog.keys = q.backlog.keys[1:]
 	}
 	if len(q.backlog.keys) == 0 {

@@ -7,8 +7,8 @@ import (
 
 func TestFullResyncIsQueuedBehindEarlierWork(t *testing.T) {
 	q, clock := newTestQueue()
-	q.Add(Resync, "e")
-	q.AddAfter("b", Resync, time.Hour)
+	q.Add(PriorityResync, "e")
+	q.AddAfter("b", PriorityResync, time.Hour)
 	q.AddAll([]string{"a", "b", "c", "d", "e", "f", "g"})
 	if got, want := q.Counts(), (Counts{Waiting: 6, Delayed: 1}); got != want || q.Len() != 7 {
 		t.Errorf("%+v and %d in all, want %+v", got, q.Len(), want)
@@ -34,8 +34,8 @@ func TestUnfinishedResyncIsCompletedBeforeTheNextResyncStarts(t *testing.T) {
 func TestFullResyncRespectsPrioritiesAndDelays(t *testing.T) {
 	q, _ := newTestQueue()
 	q.AddAll([]string{"a", "b"})
-	q.Add(Change, "z")
-	q.AddAfter("b", Resync, time.Hour)
+	q.Add(PriorityChange, "z")
+	q.AddAfter("b", PriorityResync, time.Hour)
 	wantKeys(t, take(q), "z", "a")
 	wantKeys(t, take(q))
 	if got, want := q.Counts(), (Counts{Delayed: 1, InFlight: 2}); got != want {
@@ -45,11 +45,11 @@ func TestFullResyncRespectsPrioritiesAndDelays(t *testing.T) {
 
 func TestQueueLosesNoItemWhenItFreesUnusedMemory(t *testing.T) {
 	q, clock := newTestQueue()
-	q.AddAfter("z", Resync, time.Hour)
-	q.Add(Resync, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")
+	q.AddAfter("z", PriorityResync, time.Hour)
+	q.Add(PriorityResync, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")
 	wantKeys(t, take(q), "a", "b", "c")
 	wantKeys(t, take(q), "d", "e", "f")
-	q.Add(Resync, "g", "z")
+	q.Add(PriorityResync, "g", "z")
 	wantKeys(t, take(q), "g", "h", "i")
 	clock.Step(time.Hour)
 	wantKeys(t, take(q), "j", "z")

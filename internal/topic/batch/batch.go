@@ -20,10 +20,10 @@ type Priority int
 
 // Priorities, the most urgent first.
 const (
-	// Change is the priority of a changed resource. Its batch waits briefly (Window.Linger) to collect more keys.
-	Change Priority = iota
-	// Resync is the priority of the periodic check of every key. Its batch never waits for more keys.
-	Resync
+	// PriorityChange is the priority of a changed resource. Its batch waits briefly (Window.Linger) to collect more keys.
+	PriorityChange Priority = iota
+	// PriorityResync is the priority of the periodic check of every key. Its batch never waits for more keys.
+	PriorityResync
 )
 
 // Batch is a set of keys that are worked on together.
@@ -110,7 +110,7 @@ func (q *Queue[K]) add(k K, p Priority, now time.Time) {
 	switch it.state {
 	case stateDelayed:
 		// A delayed key is usually backing off after a failure, and the periodic resync must not cut that short.
-		if p == Resync {
+		if p == PriorityResync {
 			return
 		}
 		heap.Remove(&q.delayed, it.heapIndex)

@@ -44,86 +44,86 @@ func TestBatchIsReturnedWhenItIsFullOrHasWaitedLongEnough(t *testing.T) {
 	}{
 		"not before its first key lingered": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Add(Change, "a")
+				q.Add(PriorityChange, "a")
 				c.Step(99 * time.Millisecond)
 			},
 		},
 		"when its first key lingered, however young the others are": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Add(Change, "a")
+				q.Add(PriorityChange, "a")
 				c.Step(99 * time.Millisecond)
-				q.Add(Change, "b")
+				q.Add(PriorityChange, "b")
 				c.Step(time.Millisecond)
 			},
 			want: []string{"a", "b"},
 		},
 		"at once when it is full": {
-			fill: func(q *Queue[string], _ *testingclock.FakeClock) { q.Add(Change, "a", "b", "c", "d") },
+			fill: func(q *Queue[string], _ *testingclock.FakeClock) { q.Add(PriorityChange, "a", "b", "c", "d") },
 			want: []string{"a", "b", "c"},
 		},
 		"at once for the periodic look, changes first": {
 			fill: func(q *Queue[string], _ *testingclock.FakeClock) {
-				q.Add(Resync, "a", "b")
-				q.Add(Change, "c")
+				q.Add(PriorityResync, "a", "b")
+				q.Add(PriorityChange, "c")
 			},
 			want: []string{"c", "a"},
 		},
 		"with a key once, however often it changed": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Add(Change, "b")
-				q.Add(Change, "a", "b", "a")
-				q.Add(Resync, "b")
+				q.Add(PriorityChange, "b")
+				q.Add(PriorityChange, "a", "b", "a")
+				q.Add(PriorityResync, "b")
 				c.Step(time.Second)
 			},
 			want: []string{"b", "a"},
 		},
 		"with a change that overtakes what waits for the periodic look": {
 			fill: func(q *Queue[string], _ *testingclock.FakeClock) {
-				q.Add(Resync, "a", "b", "c", "d")
-				q.Add(Change, "d")
+				q.Add(PriorityResync, "a", "b", "c", "d")
+				q.Add(PriorityChange, "d")
 			},
 			want: []string{"d", "a"},
 		},
 		"without a key whose backoff runs": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Retry("a", Change, 0)
-				q.Add(Resync, "a")
+				q.Retry("a", PriorityChange, 0)
+				q.Add(PriorityResync, "a")
 				c.Step(999 * time.Millisecond)
 			},
 		},
 		"with a key in backoff that somebody changed": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Retry("a", Change, time.Hour)
-				q.Add(Change, "a")
+				q.Retry("a", PriorityChange, time.Hour)
+				q.Add(PriorityChange, "a")
 				c.Step(window.Linger)
 			},
 			want: []string{"a"},
 		},
 		"with a key whose delay is over": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.AddAfter("b", Change, 2*time.Second)
-				q.AddAfter("a", Change, time.Minute)
-				q.AddAfter("a", Change, time.Second)
+				q.AddAfter("b", PriorityChange, 2*time.Second)
+				q.AddAfter("a", PriorityChange, time.Minute)
+				q.AddAfter("a", PriorityChange, time.Second)
 				c.Step(3 * time.Second)
 			},
 			want: []string{"a", "b"},
 		},
 		"not while the queue pauses": {
 			fill: func(q *Queue[string], _ *testingclock.FakeClock) {
-				q.Add(Resync, "a")
+				q.Add(PriorityResync, "a")
 				q.Pause()
 			},
 		},
 		"once the pause is over": {
 			fill: func(q *Queue[string], c *testingclock.FakeClock) {
-				q.Add(Resync, "a")
+				q.Add(PriorityResync, "a")
 				c.Step(q.Pause())
 			},
 			want: []string{"a"},
 		},
 		"once the pause is ended": {
 			fill: func(q *Queue[string], _ *testingclock.FakeClock) {
-				q.Add(Resync, "a")
+				q.Add(PriorityResync, "a")
 				q.Pause()
 				q.Resume()
 			},
@@ -141,16 +141,16 @@ func TestBatchIsReturnedWhenItIsFullOrHasWaitedLongEnough(t *testing.T) {
 func TestUrgentBatchTakesOnlyALittleLowPriorityWork(t *testing.T) {
 	q := NewQueue(testingclock.NewFakeClock(start), func(int) string { return "" })
 	for k := range 2500 {
-		q.Add(Resync, k)
+		q.Add(PriorityResync, k)
 	}
 	w := Window{MaxSize: 1000, Linger: time.Hour}
-	q.Add(Change, 2000, 2001)
+	q.Add(PriorityChange, 2000, 2001)
 	var got []string
 	for range 4 {
 		b, _, _ := q.tryTake(w)
 		changes := 0
 		for _, p := range b.Priorities {
-			if p == Change {
+			if p == PriorityChange {
 				changes++
 			}
 		}
@@ -163,24 +163,24 @@ func TestUrgentBatchTakesOnlyALittleLowPriorityWork(t *testing.T) {
 	}
 	// Changes alone fill a batch.
 	for k := range 1500 {
-		q.Add(Resync, 5000+k)
-		q.Add(Change, k)
+		q.Add(PriorityResync, 5000+k)
+		q.Add(PriorityChange, k)
 	}
-	if b, _, _ := q.tryTake(w); len(b.Keys) != 1000 || b.Priorities[999] != Change {
+	if b, _, _ := q.tryTake(w); len(b.Keys) != 1000 || b.Priorities[999] != PriorityChange {
 		t.Errorf("%d keys, the last of priority %d", len(b.Keys), b.Priorities[len(b.Priorities)-1])
 	}
 }
 
 func TestRelatedItemsAreNeverProcessedAtTheSameTime(t *testing.T) {
 	q, _ := newTestQueue()
-	q.Add(Resync, "a1", "a2", "b1")
+	q.Add(PriorityResync, "a1", "a2", "b1")
 	first, _, _ := q.tryTake(window)
 	wantKeys(t, first.Keys, "a1", "b1") // a2 stands for the same as a1
 	if first.SetAside != 1 {
 		t.Errorf("%d set aside, want 1", first.SetAside)
 	}
-	q.Add(Change, "a1") // changed during its flight
-	q.Add(Resync, "c1", "b2")
+	q.Add(PriorityChange, "a1") // changed during its flight
+	q.Add(PriorityResync, "c1", "b2")
 	second, _, _ := q.tryTake(window)
 	wantKeys(t, second.Keys, "c1")
 	wantKeys(t, take(q))
@@ -200,16 +200,16 @@ func TestRelatedItemsAreNeverProcessedAtTheSameTime(t *testing.T) {
 
 func TestPriorityCanBeRaisedWhileAnItemWaitsForARelatedItem(t *testing.T) {
 	q, _ := newTestQueue()
-	q.Add(Resync, "a1")
+	q.Add(PriorityResync, "a1")
 	first, _, _ := q.tryTake(window)
-	q.Add(Resync, "a2", "b1", "c1", "d1")
+	q.Add(PriorityResync, "a2", "b1", "c1", "d1")
 	wantKeys(t, take(q), "b1", "c1", "d1")
-	q.Add(Change, "a2")
-	q.Add(Resync, "e1")
+	q.Add(PriorityChange, "a2")
+	q.Add(PriorityResync, "e1")
 	q.Done(first)
 	b, _, _ := q.tryTake(window)
 	wantKeys(t, b.Keys, "a2", "e1")
-	if b.Priorities[0] != Change || b.Priorities[1] != Resync {
+	if b.Priorities[0] != PriorityChange || b.Priorities[1] != PriorityResync {
 		t.Errorf("priorities: %v", b.Priorities)
 	}
 }
@@ -218,7 +218,7 @@ func TestBackoffDoublesUpToAMinute(t *testing.T) {
 	q, c := newTestQueue()
 	var got []time.Duration
 	for range 8 {
-		got = append(got, q.Retry("a", Resync, 0))
+		got = append(got, q.Retry("a", PriorityResync, 0))
 		c.Step(time.Hour)
 		q.Done(mustTake(t, q))
 	}
@@ -229,10 +229,10 @@ func TestBackoffDoublesUpToAMinute(t *testing.T) {
 		}
 	}
 	q.Forget("a")
-	if d := q.Retry("a", Resync, 0); d != time.Second {
+	if d := q.Retry("a", PriorityResync, 0); d != time.Second {
 		t.Errorf("backoff after Forget: %s", d)
 	}
-	if d := q.Retry("b", Resync, 5*time.Second); d != 5*time.Second {
+	if d := q.Retry("b", PriorityResync, 5*time.Second); d != 5*time.Second {
 		t.Errorf("backoff with a least of 5 s: %s", d)
 	}
 }
@@ -240,7 +240,7 @@ func TestBackoffDoublesUpToAMinute(t *testing.T) {
 func TestBackoffIsKeptWhenTheTimeSinceTheFirstFailureIsReset(t *testing.T) {
 	q, c := newTestQueue()
 	retry := func() time.Duration {
-		d := q.Retry("a", Change, 0)
+		d := q.Retry("a", PriorityChange, 0)
 		c.Step(time.Minute)
 		q.Done(mustTake(t, q))
 		return d
@@ -278,9 +278,9 @@ func TestQueueDoesNotCountADelayAsWaitingTime(t *testing.T) {
 	if age := q.OldestAge(); age != 0 {
 		t.Errorf("age of an empty queue: %s", age)
 	}
-	q.AddAfter("a", Change, time.Minute)
+	q.AddAfter("a", PriorityChange, time.Minute)
 	c.Step(time.Second)
-	q.Add(Change, "b")
+	q.Add(PriorityChange, "b")
 	c.Step(2 * time.Second)
 	if age := q.OldestAge(); age != 2*time.Second {
 		t.Errorf("age: %s, want 2s", age)
@@ -289,21 +289,26 @@ func TestQueueDoesNotCountADelayAsWaitingTime(t *testing.T) {
 
 func TestNextReturnsAsSoonAsABatchIsReady(t *testing.T) {
 	for name, wake := range map[string]func(*Queue[string], *testingclock.FakeClock, Batch[string]){
-		"when a batch is full":   func(q *Queue[string], _ *testingclock.FakeClock, _ Batch[string]) { q.Add(Change, "b", "c", "d") },
-		"when the other is done": func(q *Queue[string], _ *testingclock.FakeClock, b Batch[string]) { q.Add(Resync, "a2"); q.Done(b) },
+		"when a batch is full": func(q *Queue[string], _ *testingclock.FakeClock, _ Batch[string]) {
+			q.Add(PriorityChange, "b", "c", "d")
+		},
+		"when the other is done": func(q *Queue[string], _ *testingclock.FakeClock, b Batch[string]) {
+			q.Add(PriorityResync, "a2")
+			q.Done(b)
+		},
 		"when the linger has passed": func(q *Queue[string], c *testingclock.FakeClock, _ Batch[string]) {
-			q.Add(Change, "b")
+			q.Add(PriorityChange, "b")
 			stepWhenWaiting(c, window.Linger)
 		},
 		"when a delay has passed": func(q *Queue[string], c *testingclock.FakeClock, _ Batch[string]) {
-			q.AddAfter("b", Resync, time.Second)
+			q.AddAfter("b", PriorityResync, time.Second)
 			stepWhenWaiting(c, time.Second)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				q, c := newTestQueue()
-				q.Add(Resync, "a1")
+				q.Add(PriorityResync, "a1")
 				inFlightLocks := mustTake(t, q)
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()

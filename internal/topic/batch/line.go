@@ -44,14 +44,14 @@ func (l *readyList[K]) link(prev, next *item[K]) {
 
 // readyLists has one list for each Priority, and is indexed by it. There are two priorities: Change (0), which is more urgent,
 // and Resync (1).
-type readyLists[K comparable] [Resync + 1]readyList[K]
+type readyLists[K comparable] [PriorityResync + 1]readyList[K]
 
-func (l *readyLists[K]) len() int { return l[Change].len + l[Resync].len }
+func (l *readyLists[K]) len() int { return l[PriorityChange].len + l[PriorityResync].len }
 
 // first returns the oldest item of the most urgent priority, or nil if there is none.
 func (l *readyLists[K]) first() *item[K] {
-	if l[Change].len > 0 {
-		return l[Change].first
+	if l[PriorityChange].len > 0 {
+		return l[PriorityChange].first
 	}
-	return l[Resync].first
+	return l[PriorityResync].first
 }

@@ -64,7 +64,7 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 	// Batches are taken from q.ready. The backlog has the keys of a full resync (see AddAll), which move to q.ready only as they
 	// are needed to fill a batch.
 	for q.ready.len()+len(q.backlog.keys) > 0 {
-		q.moveBacklogToReady(w.MaxSize - q.ready[Resync].len)
+		q.moveBacklogToReady(w.MaxSize - q.ready[PriorityResync].len)
 		if q.ready.len() == 0 {
 			break // the backlog had only keys that are also queued individually, and these are delayed or blocked
 		}
@@ -91,7 +91,7 @@ func (q *Queue[K]) moveDueToReady(now time.Time) {
 
 // remainingLinger returns how much longer the next batch should wait for more keys.
 func (q *Queue[K]) remainingLinger(w Window, now time.Time) time.Duration {
-	if q.ready.len() >= w.MaxSize || q.ready[Resync].len > 0 {
+	if q.ready.len() >= w.MaxSize || q.ready[PriorityResync].len > 0 {
 		return 0
 	}
 	return q.ready.first().readyAt.Add(w.Linger).Sub(now)
@@ -118,7 +118,7 @@ func (q *Queue[K]) take(maxSize int) Batch[K] {
 		if lock != "" {
 			q.heldLocks[lock] = struct{}{}
 		}
-		if it.priority == Change {
+		if it.priority == PriorityChange {
 			changeKeys++
 		}
 		b.Keys = append(b.Keys, it.key)
@@ -152,7 +152,7 @@ const resyncShareDivisor = 10
 // sizeLimit returns how many keys the batch being formed may have. changeKeys is the number of its keys with the priority
 // Change. The limit is maxSize, unless the batch has such keys and the next ready key is a resync key: see resyncShareDivisor.
 func (q *Queue[K]) sizeLimit(changeKeys, maxSize int) int {
-	if changeKeys == 0 || q.ready.first().priority == Change {
+	if changeKeys == 0 || q.ready.first().priority == PriorityChange {
 		return maxSize
 	}
 	return min(maxSize, changeKeys+max(1, maxSize/resyncShareDivisor))

@@ -16,25 +16,25 @@ import (
 
 // BuiltIn returns Kafka's built-in default of a config, which is the same in all supported versions.
 func BuiltIn(config string) Value {
-	definition, _ := configdef.NewestTopic(config)
+	definition, _ := configdef.NewestTopicConfig(config)
 	return Value{Text: ptr.Deref(definition.Default, ""), Known: definition.Default != nil}
 }
 
-// UnknownDefaults returns the default of a topic config in a cluster whose broker configs are unknown. If the config has a
+// DefaultWithoutBrokerConfigs returns the default of a topic config in a cluster whose broker configs are unknown. If the config has a
 // synonym, its default is unknown too. Otherwise the result is Kafka's built-in default, which no broker config can change.
-func UnknownDefaults(config string) Value {
-	if definition, _ := configdef.NewestTopic(config); len(definition.Synonyms) > 0 {
+func DefaultWithoutBrokerConfigs(config string) Value {
+	if definition, _ := configdef.NewestTopicConfig(config); len(definition.Synonyms) > 0 {
 		return Value{}
 	}
 	return BuiltIn(config)
 }
 
-// DefaultsOf returns the defaults that topics inherit from spec.kafka.config of a Kafka resource. kafka may be nil.
-func DefaultsOf(kafka *apiv1.Kafka) Values {
+// DefaultsFromKafkaSpec returns the defaults that topics inherit from spec.kafka.config of a Kafka resource. kafka may be nil.
+func DefaultsFromKafkaSpec(kafka *apiv1.Kafka) Values {
 	if kafka == nil {
-		return UnknownDefaults
+		return DefaultWithoutBrokerConfigs
 	}
-	return DefaultsFrom(func(name string) (string, bool) {
+	return DefaultsFromBrokerConfigs(func(name string) (string, bool) {
 		raw, set := kafka.Spec.Kafka.Config[name]
 		if !set {
 			return "", false
@@ -62,10 +62,10 @@ func DefaultCount(kafka *apiv1.Kafka, brokerConfig string) Value {
 	return Value{Text: strconv.Itoa(n), Known: true, BrokerConfig: brokerConfig}
 }
 
-// DefaultsFrom returns the defaults that topics inherit from a broker. brokerConfig looks up one config of that broker.
-func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Values {
+// DefaultsFromBrokerConfigs returns the defaults that topics inherit from a broker. brokerConfig looks up one config of that broker.
+func DefaultsFromBrokerConfigs(brokerConfig func(name string) (value string, set bool)) Values {
 	return func(config string) Value {
-		definition, _ := configdef.NewestTopic(config)
+		definition, _ := configdef.NewestTopicConfig(config)
 		for _, synonym := range definition.Synonyms {
 			text, set := brokerConfig(synonym.Name)
 			if !set {
@@ -82,14 +82,14 @@ func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Value
 	}
 }
 
-// DefaultsAfter predicts the defaults that topics inherit after the Kafka resource has been updated from old to kafka, either
+// DefaultsAfterUpdate predicts the defaults that topics inherit after the Kafka resource has been updated from old to kafka, either
 // of which may be nil. running has the defaults that the brokers currently report.
 //
 // If the update changes a default, the value in the new manifest is returned. Otherwise the running value is returned, because
 // someone may have set it as a dynamic broker config. If one of these two values is unknown, the other is returned.
-func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
+func DefaultsAfterUpdate(running Values, old, kafka *apiv1.Kafka) Values {
 	return func(config string) Value {
-		newDefault, oldDefault, runningDefault := DefaultsOf(kafka)(config), DefaultsOf(old)(config), running(config)
+		newDefault, oldDefault, runningDefault := DefaultsFromKafkaSpec(kafka)(config), DefaultsFromKafkaSpec(old)(config), running(config)
 		updateChangesDefault := newDefault.BrokerConfig != ""
 		if old != nil {
 			updateChangesDefault = newDefault.Text != oldDefault.Text
@@ -101,17 +101,17 @@ func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	}
 }
 
-// LastingDefaults predicts the defaults after an update as DefaultsAfter does, but assumes that dynamic broker configs outlast
+// DefaultsAfterUpdateWithOverrides predicts the defaults after an update as DefaultsAfterUpdate does, but assumes that dynamic broker configs outlast
 // the update. If a running default differs from the old manifest, a dynamic broker config is taken to be the cause. That config
 // would override the new manifest too, so the running value is returned.
 //
-// For example, the brokers report a retention of 30 days, and the manifest changes from 7 days to 1 day. DefaultsAfter predicts
-// 1 day, and LastingDefaults predicts 30 days.
-func LastingDefaults(running Values, old, kafka *apiv1.Kafka) Values {
-	afterUpdate := DefaultsAfter(running, old, kafka)
+// For example, the brokers report a retention of 30 days, and the manifest changes from 7 days to 1 day. DefaultsAfterUpdate predicts
+// 1 day, and DefaultsAfterUpdateWithOverrides predicts 30 days.
+func DefaultsAfterUpdateWithOverrides(running Values, old, kafka *apiv1.Kafka) Values {
+	afterUpdate := DefaultsAfterUpdate(running, old, kafka)
 	return func(config string) Value {
 		if runningDefault := running(config); runningDefault.Known &&
-			(old == nil || runningDefault.Text != DefaultsOf(old)(config).Text) {
+			(old == nil || runningDefault.Text != DefaultsFromKafkaSpec(old)(config).Text) {
 			return runningDefault
 		}
 		return afterUpdate(config)

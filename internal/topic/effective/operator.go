@@ -17,9 +17,9 @@ type Operator int
 
 // Operators of topics.
 const (
-	// Nobody means that no operator is known to manage the topics. A standalone topic operator, Strimzi's or Sluice's, still
+	// NoKnownOperator means that no operator is known to manage the topics. A standalone topic operator, Strimzi's or Sluice's, still
 	// might.
-	Nobody Operator = iota
+	NoKnownOperator Operator = iota
 	// Sluice means that Sluice's topic controller manages the topics. Before it changes a config, it checks against the values
 	// in Kafka whether that would delete records.
 	Sluice
@@ -34,13 +34,13 @@ const (
 func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
 	switch {
 	case kafka == nil:
-		return Nobody
+		return NoKnownOperator
 	case runByStrimzi && kafka.Spec.EntityOperator != nil && kafka.Spec.EntityOperator.TopicOperator != nil:
 		return Strimzi
 	case kafka.TopicsHandedOver():
 		return Sluice
 	}
-	return Nobody
+	return NoKnownOperator
 }
 
 // AssumedOperator is OperatorOf for callers that see only the Kafka resource, and not its pods. It assumes that Strimzi runs
@@ -49,12 +49,12 @@ func AssumedOperator(kafka *apiv1.Kafka) Operator {
 	return OperatorOf(kafka, !kafka.HandedOver() || statusReportsStrimziPods(kafka))
 }
 
-// Guarded reports whether Sluice is the only operator that writes to the topics of a Kafka, which may be nil.
+// SluiceIsOnlyTopicOperator reports whether Sluice is the only operator that writes to the topics of a Kafka, which may be nil.
 //
 // Removing Strimzi's Topic Operator from the spec is not enough, because the Topic Operator keeps running until Strimzi has
-// reconciled the new spec. So if Strimzi runs the cluster, Guarded is false while the reconciliation is paused, and while
+// reconciled the new spec. So if Strimzi runs the cluster, SluiceIsOnlyTopicOperator is false while the reconciliation is paused, and while
 // status.observedGeneration is behind the Kafka's generation.
-func Guarded(kafka *apiv1.Kafka) bool {
+func SluiceIsOnlyTopicOperator(kafka *apiv1.Kafka) bool {
 	if AssumedOperator(kafka) != Sluice {
 		return false
 	}
@@ -90,9 +90,9 @@ func statusReportsStrimziPods(kafka *apiv1.Kafka) bool {
 	})
 }
 
-// MayBeManaged reports whether Sluice or Strimzi may apply a KafkaTopic. It is false for nil, and if the annotation
+// IsManageableByAnyOperator reports whether Sluice or Strimzi may apply a KafkaTopic. It is false for nil, and if the annotation
 // strimzi.io/managed is exactly "false". Sluice also honors other spellings, such as "False", but Strimzi does not
 // (TopicOperatorUtil.isManaged), and would still apply the resource.
-func MayBeManaged(t *apiv1.KafkaTopic) bool {
+func IsManageableByAnyOperator(t *apiv1.KafkaTopic) bool {
 	return t != nil && t.Annotations[apiv1.AnnotationManaged] != "false"
 }

@@ -21,7 +21,7 @@ func TestKafkaResourceDeterminesWhichOperatorManagesItsTopics(t *testing.T) {
 		want     effective.Operator
 		guarded  bool
 	}{
-		"without an operator":                   {"{}", effective.Nobody, false},
+		"without an operator":                   {"{}", effective.NoKnownOperator, false},
 		"Strimzi's":                             {topicOperator, effective.Strimzi, false},
 		"Sluice's":                              {topics + "status: {observedGeneration: 2}", effective.Sluice, true},
 		"in the middle of a handover":           {topics + topicOperator, effective.Strimzi, false},
@@ -33,7 +33,7 @@ func TestKafkaResourceDeterminesWhichOperatorManagesItsTopics(t *testing.T) {
 		if err := yaml.Unmarshal([]byte(tc.manifest), &kafka); err != nil {
 			t.Fatal(err)
 		}
-		if got, guarded := effective.AssumedOperator(&kafka), effective.Guarded(&kafka); got != tc.want || guarded != tc.guarded {
+		if got, guarded := effective.AssumedOperator(&kafka), effective.SluiceIsOnlyTopicOperator(&kafka); got != tc.want || guarded != tc.guarded {
 			t.Errorf("%s: operator %v and guarded %v, want %v and %v", name, got, guarded, tc.want, tc.guarded)
 		}
 	}

@@ -26,7 +26,7 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 		c.Alterable = topicplan.Alterable{}
 	}
 	return func(config string) Value {
-		if c.Operator != Strimzi && topicplan.LeavesAlone(t, config, c.Alterable) {
+		if c.Operator != Strimzi && topicplan.NeitherSetsNorResets(t, config, c.Alterable) {
 			return Value{Source: Unmanaged}
 		}
 		raw, set := t.Spec.Config[config]
@@ -41,13 +41,13 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Present returns the current config values of a topic, as far as its resource reveals them. Unlike Of, it also reads the
+// CurrentValues returns the current config values of a topic, as far as its resource reveals them. Unlike Of, it also reads the
 // warnings in the status, which name the configs that Sluice has found in Kafka and left unchanged. The values of those configs
 // are unknown.
-func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
+func (c Cluster) CurrentValues(t *apiv1.KafkaTopic) Values {
 	values := c.Of(t)
 	return func(config string) Value {
-		if c.Operator == Sluice && topicplan.ReportsKept(t, config) {
+		if c.Operator == Sluice && topicplan.StatusSaysLeftUnchanged(t, config) {
 			return Value{Source: Unmanaged}
 		}
 		return values(config)
@@ -76,9 +76,9 @@ func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after
 		//   - The config is already inherited.
 		//   - The config controls tiered storage, which Sluice never resets (NeverReset).
 		//   - The update removes the annotation that told Sluice to keep the config. Sluice restores the annotation
-		//     (ListedAgain).
+		//     (WillRestoreToAnnotation).
 		skipsReset := current.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) ||
-			c.Operator != Strimzi && topicplan.ListedAgain(old, t, config)
+			c.Operator != Strimzi && topicplan.WillRestoreToAnnotation(old, t, config)
 		if wanted.Source == Unmanaged || isInvalid || wanted.Source == Inherited && skipsReset {
 			return current
 		}
@@ -100,12 +100,12 @@ func withCache(values Values) Values {
 	}
 }
 
-// Observed returns the values of a topic as Kafka reports them.
-func Observed(configs observed.TopicConfigs) Values {
+// ValuesFromKafka returns the values of a topic as Kafka reports them.
+func ValuesFromKafka(configs observed.TopicConfigs) Values {
 	return func(config string) Value {
 		switch c, reported := configs[config]; {
 		case !reported:
-			return UnknownDefaults(config)
+			return DefaultWithoutBrokerConfigs(config)
 		case c.Own:
 			return parseValue(config, c.Value, Own)
 		default:
@@ -114,16 +114,16 @@ func Observed(configs observed.TopicConfigs) Values {
 	}
 }
 
-// Brokers has the topic defaults of a running cluster, with one element for each group of brokers that have the same defaults.
+// DefaultsByBrokerGroup has the topic defaults of a running cluster, with one element for each group of brokers that have the same defaults.
 // Normally there is only one group. Each broker applies its own defaults to its replicas, so a config change is harmless only
 // if it is harmless in every group.
-type Brokers []Values
+type DefaultsByBrokerGroup []Values
 
-// Observed returns the values of a topic on the group of brokers b[i]. configs is Kafka's description of the topic, whose
+// TopicValuesOnGroup returns the values of a topic on the group of brokers b[i]. configs is Kafka's description of the topic, whose
 // inherited values are the defaults of whichever broker answered. These values are replaced with the defaults of b[i] if there
 // are several groups of brokers, or if the description lacks a value.
-func (b Brokers) Observed(i int, configs observed.TopicConfigs) Values {
-	described := Observed(configs)
+func (b DefaultsByBrokerGroup) TopicValuesOnGroup(i int, configs observed.TopicConfigs) Values {
+	described := ValuesFromKafka(configs)
 	return func(config string) Value {
 		v := described(config)
 		if v.Source == Inherited && (len(b) > 1 || !v.Known) {

@@ -88,7 +88,7 @@ func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
 // placeholder such as ${env:RETENTION}. A number that is out of range is accepted, because hosted Kafka services have their own
 // ranges.
 func parseValue(config, text string, source Source) Value {
-	if definition, ok := configdef.NewestTopic(config); ok {
+	if definition, ok := configdef.NewestTopicConfig(config); ok {
 		if err := definition.Check(text); errors.Is(err, configdef.ErrType) || err != nil && definition.Type == configdef.List {
 			return Value{Source: source}
 		}

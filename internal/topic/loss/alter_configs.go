@@ -11,9 +11,9 @@ import (
 // This file checks a request to alter a topic's configs, before it is sent to Kafka, for changes that would delete records,
 // such as a shorter retention.ms.
 
-// OfWrite returns the changes that can delete records if ops are applied to a topic. ops are the operations of one request to
+// ChangesCausedBy returns the changes that can delete records if ops are applied to a topic. ops are the operations of one request to
 // alter the topic's configs. Brokers can have different defaults, so a change counts if it deletes records on any broker.
-func OfWrite(topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) []Change {
+func ChangesCausedBy(topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.DefaultsByBrokerGroup) []Change {
 	alteredConfigs := observed.TopicConfigs{}
 	for _, op := range ops {
 		// Own means that the config is set on the topic itself. A deleted config is inherited from the broker instead.
@@ -22,13 +22,13 @@ func OfWrite(topic string, currentConfigs observed.TopicConfigs, ops []topicplan
 	var changes []Change
 	// Check each group of brokers that have the same defaults. before has the topic's current config values on that group.
 	for i, defaults := range brokers {
-		before := brokers.Observed(i, currentConfigs)
+		before := brokers.TopicValuesOnGroup(i, currentConfigs)
 		changes = Merge(changes, Compare(topic, before, func(config string) effective.Value {
 			switch c, changed := alteredConfigs[config]; {
 			case !changed:
 				return before(config)
 			case c.Own:
-				return effective.Observed(alteredConfigs)(config)
+				return effective.ValuesFromKafka(alteredConfigs)(config)
 			default:
 				return defaults(config)
 			}
@@ -44,11 +44,11 @@ func OfWrite(topic string, currentConfigs observed.TopicConfigs, ops []topicplan
 // held back. For example, a request lowers retention.ms and changes cleanup.policy from delete to compact. Once the change to
 // compact is held back, the lower retention.ms would delete records too.
 func HoldBack(
-	topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers,
+	topic string, currentConfigs observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.DefaultsByBrokerGroup,
 ) (harmlessOps []topicplan.ConfigOp, heldBack []Change) {
 	harmlessOps = slices.Clone(ops)
 	for {
-		changes := OfWrite(topic, currentConfigs, harmlessOps, brokers)
+		changes := ChangesCausedBy(topic, currentConfigs, harmlessOps, brokers)
 		if len(changes) == 0 {
 			return harmlessOps, heldBack
 		}

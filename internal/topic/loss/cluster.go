@@ -37,7 +37,7 @@ type Cluster struct {
 	// asked about, unless Kafka answered that the topic does not exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
 	// Defaults are the config defaults that topics inherit. DefaultsErr explains why some of them may be unknown.
-	Defaults    effective.Brokers
+	Defaults    effective.DefaultsByBrokerGroup
 	DefaultsErr error
 
 	admin Admin
@@ -60,7 +60,7 @@ func Read(ctx context.Context, admin Admin, topics []string, includeOtherTopics 
 	}
 	slices.Sort(topics)
 	// Read only the configs that decide which records Kafka deletes, such as retention.ms.
-	if c.Configs, err = admin.TopicConfigs(ctx, slices.Compact(topics), Configs...); err != nil {
+	if c.Configs, err = admin.TopicConfigs(ctx, slices.Compact(topics), CleanupConfigNames...); err != nil {
 		return nil, err
 	}
 	maps.DeleteFunc(c.Configs, func(_ string, v observed.Value[observed.TopicConfigs]) bool {
@@ -82,14 +82,14 @@ func (c *Cluster) defaultsFromTopics() effective.Values {
 			}
 		}
 	}
-	return effective.Observed(inherited)
+	return effective.ValuesFromKafka(inherited)
 }
 
 // Count returns, for each list of changes, how many records and bytes it would delete and which consumer groups it affects. All
 // lists are counted together, with batched requests to each broker, so there is no separate request for each change.
-func (c *Cluster) Count(ctx context.Context, clk clock.Clock, changeLists [][]Change) []*Figures {
+func (c *Cluster) Count(ctx context.Context, clk clock.Clock, changeLists [][]Change) []*Impact {
 	o := c.observe(ctx, clk, slices.Concat(changeLists...))
-	figures := make([]*Figures, len(changeLists))
+	figures := make([]*Impact, len(changeLists))
 	for i, changes := range changeLists {
 		if reason := c.explainWhyUncountable(changes); reason != "" {
 			figures[i] = NotCounted(reason)
@@ -100,10 +100,10 @@ func (c *Cluster) Count(ctx context.Context, clk clock.Clock, changeLists [][]Ch
 	return figures
 }
 
-// Unchecked explains why the snapshot may lack some topics or their configs, or returns "" if it is complete. That matters for
+// ExplainWhyIncomplete explains why the snapshot may lack some topics or their configs, or returns "" if it is complete. That matters for
 // a change of the cluster's defaults, which can affect every topic. Kafka silently omits from its metadata the topics that the
 // user may not describe.
-func (c *Cluster) Unchecked(ctx context.Context) string {
+func (c *Cluster) ExplainWhyIncomplete(ctx context.Context) string {
 	switch pattern, err := c.admin.HiddenPattern(ctx); {
 	case errors.Is(err, observed.ErrAuthorization):
 		return "topics may be hidden, and " + errClusterPermission.Error() + " to find out"

@@ -19,9 +19,9 @@ const (
 	// adds compact to cleanup.policy.
 	DeletionEnabled
 	CompactionEnabled
-	// ShorterHistory and ShorterTombstones lower min.compaction.lag.ms and delete.retention.ms of a compacted topic.
-	ShorterHistory
-	ShorterTombstones
+	// ShorterCompactionLag and ShorterTombstoneRetention lower min.compaction.lag.ms and delete.retention.ms of a compacted topic.
+	ShorterCompactionLag
+	ShorterTombstoneRetention
 	// RemoteStorageDeleted disables tiered storage with remote.log.delete.on.disable (KIP-950).
 	RemoteStorageDeleted
 	// TopicDeleted deletes the whole topic.
@@ -30,8 +30,8 @@ const (
 
 const deleteOnDisable = "remote.log.delete.on.disable"
 
-// Configs are the topic configs that Compare reads.
-var Configs = []string{
+// CleanupConfigNames are the topic configs that Compare reads.
+var CleanupConfigNames = []string{
 	effective.CleanupPolicy, effective.RetentionMs, effective.RetentionBytes, effective.CompactionLag, effective.TombstoneRetention,
 	effective.RemoteStorage, deleteOnDisable,
 }
@@ -50,8 +50,8 @@ type Change struct {
 	CleanupPolicy, RetentionMs, RetentionBytes effective.Value
 }
 
-// Evident reports whether the loss is Likely, and the config's old and new values are both known as well.
-func (c Change) Evident() bool { return c.Likely && c.From.Known && c.To.Known }
+// IsLikelyWithKnownValues reports whether the loss is Likely, and the config's old and new values are both known as well.
+func (c Change) IsLikelyWithKnownValues() bool { return c.Likely && c.From.Known && c.To.Known }
 
 // Compare compares a topic's config values before and after an update, and returns the changes that can delete records. A
 // config whose Value is the same before and after counts as unchanged, even if that Value is unknown.
@@ -113,8 +113,8 @@ var lossChecks = []struct {
 	{CompactionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool {
 		return isCompacted(after) && !isCompacted(before)
 	}},
-	{ShorterHistory, effective.CompactionLag, lowersLimit(effective.CompactionLag, isCompacted)},
-	{ShorterTombstones, effective.TombstoneRetention, lowersLimit(effective.TombstoneRetention, isCompacted)},
+	{ShorterCompactionLag, effective.CompactionLag, lowersLimit(effective.CompactionLag, isCompacted)},
+	{ShorterTombstoneRetention, effective.TombstoneRetention, lowersLimit(effective.TombstoneRetention, isCompacted)},
 	{RemoteStorageDeleted, effective.RemoteStorage, func(before, after effective.Values) bool {
 		return before(effective.RemoteStorage).True() && !after(effective.RemoteStorage).True()
 	}},

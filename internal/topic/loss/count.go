@@ -58,7 +58,7 @@ var (
 func (c Change) tightenedRetention() (ms, bytes int64, err error) {
 	ms, bytes, known := effective.Unlimited, effective.Unlimited, true
 	switch c.Cause {
-	case CompactionEnabled, ShorterHistory, ShorterTombstones:
+	case CompactionEnabled, ShorterCompactionLag, ShorterTombstoneRetention:
 		return ms, bytes, errCompaction
 	case RemoteStorageDeleted:
 		return ms, bytes, errRemoteStorage
@@ -146,8 +146,8 @@ func proportionOf(n, part, whole int64) int64 {
 }
 
 // count adds up the losses of changes. If a figure is unknown for one partition, its total is unknown too.
-func (o *observation) count(changes []Change) *Figures {
-	f, lossByGroup := &Figures{Records: &Amount{}, Bytes: &Amount{}}, map[string]*groupLoss{}
+func (o *observation) count(changes []Change) *Impact {
+	f, lossByGroup := &Impact{Records: &Amount{}, Bytes: &Amount{}}, map[string]*groupLoss{}
 	var bytesErr, writesErr error
 	for _, c := range changes {
 		for _, log := range o.logs[c.Topic] {
@@ -179,9 +179,9 @@ func (o *observation) count(changes []Change) *Figures {
 	slices.SortFunc(f.Groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(ptr.Deref(b.Unread, 0), ptr.Deref(a.Unread, 0)), cmp.Compare(a.Name, b.Name))
 	})
-	f.addUnknown(ByteFigure, bytesErr)
-	f.addUnknown(WriteFigure, writesErr)
-	f.addUnknown(GroupFigure, o.groupsErr)
+	f.addUnknown(PartBytes, bytesErr)
+	f.addUnknown(PartLastWrite, writesErr)
+	f.addUnknown(PartGroups, o.groupsErr)
 	return f
 }
 
@@ -189,14 +189,14 @@ func (a *Amount) add(other Amount) {
 	a.Value, a.Estimate = a.Value+other.Value, a.Estimate || other.Estimate
 }
 
-func (f *Figures) addUnknown(figure Figure, err error) {
+func (f *Impact) addUnknown(figure ImpactPart, err error) {
 	if err != nil {
 		f.Unknown = append(f.Unknown, Unknown{figure, observed.Reason(err)})
 	}
 }
 
 // updateLastWrite updates f.BeingWritten and f.NewestRecord from one partition. The error says why its newest record is unknown.
-func (f *Figures) updateLastWrite(log *partitionLog) error {
+func (f *Impact) updateLastWrite(log *partitionLog) error {
 	f.BeingWritten = f.BeingWritten || log.endOffsetAdvanced
 	newest, known := log.offsets[observed.NewestRecord].Get()
 	if at := time.UnixMilli(min(newest.Timestamp, maxTimestamp)).UTC(); known && newest.Timestamp >= 0 && at.After(f.NewestRecord) {

@@ -25,16 +25,16 @@ type DefaultsReader interface {
 // The defaults come from the brokers' configs, although reading those needs a permission on the cluster. A topic's description
 // needs no such permission, and also lists the broker configs behind each topic config (its synonyms). But Kafka omits
 // log.retention.hours from that list (ConfigHelper.configSynonyms).
-func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective.Values) (effective.Brokers, error) {
+func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective.Values) (effective.DefaultsByBrokerGroup, error) {
 	var names []string
-	for _, config := range Configs {
-		definition, _ := configdef.NewestTopic(config)
+	for _, config := range CleanupConfigNames {
+		definition, _ := configdef.NewestTopicConfig(config)
 		for _, synonym := range definition.Synonyms {
 			names = append(names, synonym.Name)
 		}
 	}
 	configsByBroker, err := reader.OptionsOfBrokers(ctx, names)
-	var brokers effective.Brokers
+	var brokers effective.DefaultsByBrokerGroup
 	for _, id := range slices.Sorted(maps.Keys(configsByBroker)) {
 		brokerConfigs, _ := configsByBroker[id].Get()
 		err = cmp.Or(err, configsByBroker[id].Err())
@@ -44,7 +44,7 @@ func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective
 		}
 	}
 	if len(brokers) == 0 {
-		brokers = effective.Brokers{fallback}
+		brokers = effective.DefaultsByBrokerGroup{fallback}
 	}
 	anyBrokerAnswered := slices.ContainsFunc(slices.Collect(maps.Values(configsByBroker)),
 		func(a observed.Value[map[string]string]) bool { return a.Err() == nil })
@@ -61,7 +61,7 @@ func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective
 // comes from fallback instead of Kafka's built-in default. Apache Kafka omits no config, so such a broker belongs to a hosted
 // service, which has its own defaults.
 func defaultsOf(brokerConfigs map[string]string, fallback effective.Values) effective.Values {
-	defaults := effective.DefaultsFrom(func(name string) (string, bool) {
+	defaults := effective.DefaultsFromBrokerConfigs(func(name string) (string, bool) {
 		value, set := brokerConfigs[name]
 		return value, set
 	})
@@ -74,7 +74,7 @@ func defaultsOf(brokerConfigs map[string]string, fallback effective.Values) effe
 }
 
 func haveSameDefaults(a, b effective.Values) bool {
-	return !slices.ContainsFunc(Configs, func(config string) bool {
+	return !slices.ContainsFunc(CleanupConfigNames, func(config string) bool {
 		return a(config).Text != b(config).Text || a(config).Known != b(config).Known
 	})
 }

@@ -48,9 +48,9 @@ func (c Change) Consequence() string {
 		return text + "delete records " + c.describeRetentionLimits()
 	case CompactionEnabled:
 		return text + "delete all but the latest record of each key"
-	case ShorterHistory:
+	case ShorterCompactionLag:
 		return text + "delete older records that have a newer one with the same key"
-	case ShorterTombstones:
+	case ShorterTombstoneRetention:
 		return text + "delete older tombstones"
 	case RemoteStorageDeleted:
 		return text + "delete the records in remote storage"

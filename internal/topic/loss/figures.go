@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Figures say how many records and bytes a config change or a topic deletion would delete, and which consumer groups are
+// Impact say how many records and bytes a config change or a topic deletion would delete, and which consumer groups are
 // affected. They are part of the JSON output of `sluice validate`.
-type Figures struct {
+type Impact struct {
 	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
 	Records *Amount `json:"records,omitempty"`
 	Bytes   *Amount `json:"bytes,omitempty"`
@@ -45,36 +45,36 @@ type Group struct {
 
 // Unknown is a figure that could not be determined.
 type Unknown struct {
-	Figure Figure `json:"figure"`
-	Reason string `json:"reason"`
+	Figure ImpactPart `json:"figure"`
+	Reason string     `json:"reason"`
 }
 
-// Figure names a part of Figures that can be unknown.
-type Figure string
+// ImpactPart names a part of Figures that can be unknown.
+type ImpactPart string
 
-// Values of Figure. WriteFigure stands for NewestRecord and BeingWritten. TopicFigure means that some topics could not be
+// Values of Figure. PartLastWrite stands for NewestRecord and BeingWritten. PartTopics means that some topics could not be
 // checked.
 const (
-	AllFigures  Figure = "all"
-	ByteFigure  Figure = "bytes"
-	GroupFigure Figure = "groups"
-	WriteFigure Figure = "writes"
-	TopicFigure Figure = "topics"
+	PartAll       ImpactPart = "all"
+	PartBytes     ImpactPart = "bytes"
+	PartGroups    ImpactPart = "groups"
+	PartLastWrite ImpactPart = "writes"
+	PartTopics    ImpactPart = "topics"
 )
 
-var unknownTexts = map[Figure]string{
-	AllFigures: "the loss is unknown", ByteFigure: "the size is unknown",
-	GroupFigure: "consumer groups may be missing", WriteFigure: "the last write is unknown",
-	TopicFigure: "the figures are incomplete, and the loss may be larger",
+var unknownTexts = map[ImpactPart]string{
+	PartAll: "the loss is unknown", PartBytes: "the size is unknown",
+	PartGroups: "consumer groups may be missing", PartLastWrite: "the last write is unknown",
+	PartTopics: "the figures are incomplete, and the loss may be larger",
 }
 
 // NotCounted returns figures that are all unknown.
-func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{AllFigures, reason}}} }
+func NotCounted(reason string) *Impact { return &Impact{Unknown: []Unknown{{PartAll, reason}}} }
 
-// Incomplete returns a copy of the figures for a change that may also affect topics that could not be checked. reason says why
+// WithUncheckedTopics returns a copy of the figures for a change that may also affect topics that could not be checked. reason says why
 // those topics could not be checked. The amounts become estimates, because the real loss may be larger. If no affected records
 // were found, all figures become unknown, because the unchecked topics may still lose records.
-func (f *Figures) Incomplete(reason string) *Figures {
+func (f *Impact) WithUncheckedTopics(reason string) *Impact {
 	if f.Records == nil || f.Records.Value == 0 {
 		return NotCounted(reason)
 	}
@@ -83,18 +83,18 @@ func (f *Figures) Incomplete(reason string) *Figures {
 	if f.Bytes != nil {
 		partial.Bytes = &Amount{Value: f.Bytes.Value, Estimate: true}
 	}
-	partial.Unknown = append([]Unknown{{TopicFigure, reason}}, f.Unknown...)
+	partial.Unknown = append([]Unknown{{PartTopics, reason}}, f.Unknown...)
 	return &partial
 }
 
 // maxGroupsInMessage is the most consumer groups that Describe names.
-const maxGroupsInMessage = words.Few
+const maxGroupsInMessage = words.DefaultListLimit
 
 // Describe returns the figures as clauses for a message, separated by semicolons.
-func (f *Figures) Describe(now time.Time) string {
+func (f *Impact) Describe(now time.Time) string {
 	var clauses []string
 	var scopeSuffix string
-	if slices.ContainsFunc(f.Unknown, func(u Unknown) bool { return u.Figure == TopicFigure }) {
+	if slices.ContainsFunc(f.Unknown, func(u Unknown) bool { return u.Figure == PartTopics }) {
 		scopeSuffix = " in the topics that could be checked"
 	}
 	if f.Records != nil && f.Records.Value == 0 {
@@ -123,7 +123,7 @@ func (f *Figures) Describe(now time.Time) string {
 	return strings.Join(clauses, "; ")
 }
 
-func (f *Figures) describeAmounts() string {
+func (f *Impact) describeAmounts() string {
 	var parts []string
 	switch r := f.Records; {
 	case r == nil:

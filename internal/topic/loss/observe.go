@@ -35,7 +35,7 @@ func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change
 	if len(byLeader) == 0 {
 		return o
 	}
-	sizeErrs := observed.AskEach(slices.Collect(maps.Keys(byLeader)), func(id int32) error {
+	sizeErrs := observed.MapConcurrently(slices.Collect(maps.Keys(byLeader)), func(id int32) error {
 		l := &leaderReader{Cluster: c, id: id, logs: byLeader[id], timestampsByTopic: timestampsByTopic}
 		if id < 0 {
 			l.firstErr = errors.New("a partition is offline")
@@ -150,7 +150,7 @@ func (l *leaderReader) readSizes(ctx context.Context) error {
 	}
 	for _, log := range l.logs {
 		configs, _ := l.Configs[log.Topic].Get()
-		configValue := effective.Observed(configs)
+		configValue := effective.ValuesFromKafka(configs)
 		const futureReplica = false // the current replica, not a copy that is moving to another log directory
 		replica, dir := observed.FindReplica(dirs, log.TopicPartition, futureReplica)
 		err := l.Configs[log.Topic].Err() // if the configs are unknown, so is the size, because the topic may use tiered storage
@@ -183,14 +183,14 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 		// The user may not be allowed to see __consumer_offsets, so it is unknown which brokers are group coordinators.
 		err = errors.New("a broker is down, and may be a group coordinator")
 	}
-	groupsByBroker := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
+	groupsByBroker := observed.MapConcurrently(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
 		return observed.From(c.admin.ListGroups(ctx, id))
 	})
 	for _, id := range brokers {
 		groups, _ := groupsByBroker[id].Get()
 		err = cmp.Or(err, groupsByBroker[id].Err())
 		for i := range groups {
-			groups[i].WithShareOffsets = true
+			groups[i].ShareOffsetsRequested = true
 		}
 		for g := range observed.EachGroup(ctx, c.admin, id, groups) {
 			err = cmp.Or(err, g.Err)

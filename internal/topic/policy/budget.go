@@ -21,8 +21,8 @@ func (s Set) HasBudget() bool {
 	return slices.ContainsFunc(s, func(p *Policy) bool { return p.partitionBudget != nil })
 }
 
-// Charge is one resource's share of its namespace's partition budget: a topic and its number of partitions.
-type Charge struct {
+// BudgetShare is one resource's share of its namespace's partition budget: a topic and its number of partitions.
+type BudgetShare struct {
 	// Topic identifies the topic in Kafka as "cluster/name", so that the topic counts only once if several resources name it.
 	// That happens while one resource replaces another. Topic is empty if it is uncertain which topic the resource will manage.
 	// Such a resource is counted separately.
@@ -30,17 +30,17 @@ type Charge struct {
 	Partitions int64
 }
 
-// ChargeFor returns what a resource takes from the policy's budget. An unmanaged topic counts too, because users must not be
+// BudgetShareOf returns what a resource takes from the policy's budget. An unmanaged topic counts too, because users must not be
 // able to get around the budget by setting strimzi.io/managed: "false". t may be nil.
-func (p *Policy) ChargeFor(t *apiv1.KafkaTopic) Charge {
+func (p *Policy) BudgetShareOf(t *apiv1.KafkaTopic) BudgetShare {
 	if p.partitionBudget == nil || t == nil || !p.appliesTo(t) {
-		return Charge{}
+		return BudgetShare{}
 	}
 	return chargeOf(t, t.Status)
 }
 
-func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) Charge {
-	c := Charge{Partitions: min(max(ptr.Deref(t.Spec.Partitions, 0), status.Partitions, 1), math.MaxInt32)}
+func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) BudgetShare {
+	c := BudgetShare{Partitions: min(max(ptr.Deref(t.Spec.Partitions, 0), status.Partitions, 1), math.MaxInt32)}
 	// A resource whose spec and status name different topics may come to manage either one.
 	if cluster, name := t.Labels[apiv1.LabelCluster], t.EffectiveName(); cluster != "" && cmp.Or(status.TopicName, name) == name {
 		c.Topic = cluster + "/" + name
@@ -53,18 +53,18 @@ func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) Charge {
 type Ledger struct {
 	total int64
 	// charges maps the name of each resource to its charge. resources maps each Charge.Topic to the names of its resources.
-	charges   map[string]Charge
+	charges   map[string]BudgetShare
 	resources map[string][]string
 }
 
 // Set replaces the charge of a resource. The zero Charge removes the resource.
-func (l *Ledger) Set(resource string, c Charge) {
+func (l *Ledger) Set(resource string, c BudgetShare) {
 	old := l.charges[resource]
 	if c == old {
 		return
 	}
 	if l.charges == nil {
-		l.charges, l.resources = map[string]Charge{}, map[string][]string{}
+		l.charges, l.resources = map[string]BudgetShare{}, map[string][]string{}
 	}
 	l.total += l.addedBy(resource, c) - l.addedBy(resource, old)
 	delete(l.charges, resource)
@@ -72,7 +72,7 @@ func (l *Ledger) Set(resource string, c Charge) {
 	if len(l.resources[old.Topic]) == 0 {
 		delete(l.resources, old.Topic)
 	}
-	if c != (Charge{}) {
+	if c != (BudgetShare{}) {
 		l.charges[resource] = c
 	}
 	if c.Topic != "" {
@@ -102,7 +102,7 @@ func (l *Ledger) Without(resource, topic string) Usage {
 
 // addedBy returns how much a resource's charge adds to the total. A charge of 12 adds only 6 if another resource is already
 // charged 6 for the same topic.
-func (l *Ledger) addedBy(resource string, c Charge) int64 {
+func (l *Ledger) addedBy(resource string, c BudgetShare) int64 {
 	return max(c.Partitions-l.highestCharge(c.Topic, resource), 0)
 }
 
@@ -116,9 +116,9 @@ func (l *Ledger) highestCharge(topic, except string) (partitions int64) {
 	return partitions
 }
 
-// Used looks up how much of a policy's budget is used without the named resource, in that resource's namespace. The arguments
+// UsageLookup looks up how much of a policy's budget is used without the named resource, in that resource's namespace. The arguments
 // resource and topic are those of Ledger.Without.
-type Used func(p *Policy, resource, topic string) Usage
+type UsageLookup func(p *Policy, resource, topic string) Usage
 
 // checkBudget adds a violation if the topic would take its namespace over the budget, or if its number of partitions is
 // unknown.

@@ -11,11 +11,11 @@ import (
 func TestRunningTotalOfPartitionsMatchesARecountAfterRandomUpdates(t *testing.T) {
 	t.Parallel()
 	r, topics := rand.New(rand.NewPCG(1, 0)), []string{"", "a", "b"}
-	ledger, charges := &Ledger{}, map[string]Charge{}
+	ledger, charges := &Ledger{}, map[string]BudgetShare{}
 	for step := range 2000 {
-		resource, charge := fmt.Sprint(r.IntN(5)), Charge{}
+		resource, charge := fmt.Sprint(r.IntN(5)), BudgetShare{}
 		if r.IntN(3) > 0 {
-			charge = Charge{Topic: topics[r.IntN(3)], Partitions: 1 + r.Int64N(9)}
+			charge = BudgetShare{Topic: topics[r.IntN(3)], Partitions: 1 + r.Int64N(9)}
 		}
 		ledger.Set(resource, charge)
 		charges[resource] = charge

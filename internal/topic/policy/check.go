@@ -66,7 +66,7 @@ type Request struct {
 	// Kafka is nil if it is unknown. OldKafka is set if the Kafka changes together with the topic.
 	Kafka, OldKafka *apiv1.Kafka
 	// Usage looks up how much of a policy's partition budget the other KafkaTopics of the namespace use.
-	Usage Used
+	Usage UsageLookup
 	// Used is the older form of Usage, and is called only if Usage is nil. It returns the partitions of the whole namespace,
 	// including those of Old.
 	//
@@ -85,7 +85,7 @@ func (s Set) Check(r Request) []Violation {
 		return violations
 	}
 	if r.OldKafka != nil {
-		r.Kafka, r.Cluster.Defaults = r.OldKafka, effective.DefaultsOf(r.OldKafka)
+		r.Kafka, r.Cluster.Defaults = r.OldKafka, effective.DefaultsFromKafkaSpec(r.OldKafka)
 	}
 	old := *r.Old
 	old.Namespace = r.Topic.Namespace // the old manifest may have no namespace
@@ -118,7 +118,7 @@ func startsManagingATopic(old, t *apiv1.KafkaTopic) bool {
 	// no name. So setting spec.topicName back to the name in the status does not name another topic.
 	return old.ClaimedName() != t.EffectiveName() && old.EffectiveName() != t.EffectiveName() ||
 		old.Labels[apiv1.LabelCluster] != t.Labels[apiv1.LabelCluster] ||
-		t.Managed() && !old.Managed() || effective.MayBeManaged(t) && !effective.MayBeManaged(old)
+		t.Managed() && !old.Managed() || effective.IsManageableByAnyOperator(t) && !effective.IsManageableByAnyOperator(old)
 }
 
 func (s Set) violations(r Request, t *apiv1.KafkaTopic) []Violation {

@@ -5,13 +5,13 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 // Charge returns how many partitions a KafkaTopic takes from the policy's partition budget, which limits the total number of
 // partitions in a namespace.
 //
-// Deprecated: Use ChargeFor. This method remains for compatibility, because callers can reach a Policy through exported
+// Deprecated: Use BudgetShareOf. This method remains for compatibility, because callers can reach a Policy through exported
 // option structs.
-func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.ChargeFor(t).Partitions }
+func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.BudgetShareOf(t).Partitions }
 
 // partitionsOfOthers returns how much of the policy's partition budget the other KafkaTopics of the namespace use. charge is the
 // checked KafkaTopic's own share of the budget, and charge.Topic identifies its topic in Kafka.
-func (c *checker) partitionsOfOthers(charge Charge) Usage {
+func (c *checker) partitionsOfOthers(charge BudgetShare) Usage {
 	if c.Usage != nil {
 		return c.Usage(c.policy, c.topic.Name, charge.Topic)
 	}

@@ -73,7 +73,7 @@ func findPolicyList(r io.Reader) (*yaml.Node, error) {
 		return nil, fmt.Errorf("the file is larger than the limit of %d MiB", maxFileSize>>20)
 	}
 	var lists []*yaml.Node
-	for decoder := yaml.NewDecoder(bytes.NewReader(textfile.Plain(data))); ; {
+	for decoder := yaml.NewDecoder(bytes.NewReader(textfile.ToUTF8(data))); ; {
 		var document yaml.Node
 		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
 			break
@@ -221,7 +221,7 @@ var vendorPrefixes = []string{"confluent.", "redpanda."}
 func readConfigs(n node) []*bound {
 	var all []*bound
 	for key, value := range n.entries() {
-		definition, known := configdef.NewestTopic(key.Value)
+		definition, known := configdef.NewestTopicConfig(key.Value)
 		if slices.ContainsFunc(vendorPrefixes, func(prefix string) bool { return strings.HasPrefix(key.Value, prefix) }) {
 			definition, known = configdef.Option{Name: key.Value, Type: configdef.String}, true
 		}
@@ -230,8 +230,8 @@ func readConfigs(n node) []*bound {
 			continue
 		}
 		// The key may be a broker config, such as log.retention.ms. In that case, suggest the corresponding topic config.
-		topicConfig, _ := configdef.TopicOfSynonym(key.Value)
-		similar, _ := words.Nearest(key.Value, configdef.TopicNames())
+		topicConfig, _ := configdef.TopicConfigOfSynonym(key.Value)
+		similar, _ := words.NearestSpelling(key.Value, configdef.TopicConfigNames())
 		key.addMistakef("Kafka has no such topic config: use %s", cmp.Or(topicConfig.Name, similar, "a name such as retention.ms"))
 	}
 	return all

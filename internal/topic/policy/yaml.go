@@ -127,7 +127,7 @@ func (n node) readFields(readers fieldReaders) {
 			continue
 		}
 		names := slices.Sorted(maps.Keys(readers))
-		if similar, ok := words.Nearest(key.Value, names); ok {
+		if similar, ok := words.NearestSpelling(key.Value, names); ok {
 			names = []string{similar}
 		}
 		key.addMistakef("there is no such field: use %s", words.OneOf(names))

@@ -79,11 +79,11 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
-	// Keeps asks for an Event that tells the user that the topic was kept. It is set if Action is Release because the topic is
+	// ReportTopicKept asks for an Event that tells the user that the topic was kept. It is set if Action is Release because the topic is
 	// protected or internal to Kafka, since the user may expect such a topic to be deleted.
-	Keeps bool
-	// KeptFor is the resource that takes over the topic after a Release, if there is one.
-	KeptFor types.NamespacedName
+	ReportTopicKept bool
+	// Successor is the resource that takes over the topic after a Release, if there is one.
+	Successor types.NamespacedName
 	// Problem is set if Action is Refuse.
 	Problem Problem
 }

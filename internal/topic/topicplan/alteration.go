@@ -42,8 +42,8 @@ func (a *Alteration) Next() []ConfigOp {
 // Accepted records that Kafka accepted the request that Next returned.
 func (a *Alteration) Accepted() { a.requests = a.requests[1:] }
 
-// Narrow reduces the next request to ops. If ops is empty, the request is skipped.
-func (a *Alteration) Narrow(ops []ConfigOp) {
+// ReduceNextTo reduces the next request to ops. If ops is empty, the request is skipped.
+func (a *Alteration) ReduceNextTo(ops []ConfigOp) {
 	if a.requests[0] = ops; len(ops) == 0 {
 		a.requests = a.requests[1:]
 	}
@@ -59,10 +59,10 @@ func (a *Alteration) Split() bool {
 	return true
 }
 
-// Tolerate handles a refused request whose changes are all optional, which means that the topic can be ready without them. It
+// DropIfOptional handles a refused request whose changes are all optional, which means that the topic can be ready without them. It
 // drops the request, adds a warning to the plan, and records the refusal in recent, so that the request is not repeated in
 // every reconciliation. If any change is required, it does nothing and returns false.
-func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
+func (a *Alteration) DropIfOptional(recent *RecentWrites, now time.Time) bool {
 	if len(a.plan.Required(a.Next())) > 0 {
 		return false
 	}
@@ -75,8 +75,8 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == diff.stillDiffersProblem() })
 		// Count the refusal as one more write that had no effect. The more there are, the later the write is repeated.
 		write := diff.asIneffectiveWrite(now)
-		write.Misses = max(write.Misses, recent.Writes[op.Name].Misses+1)
-		recent.Record(op.Name, write)
+		write.IneffectiveCount = max(write.IneffectiveCount, recent.Writes[op.Name].IneffectiveCount+1)
+		recent.SetLastWrite(op.Name, write)
 	}
 	a.requests = a.requests[1:]
 	return true

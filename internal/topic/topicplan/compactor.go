@@ -16,9 +16,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Compactor reduces the memory of cached KafkaTopics, of which there may be tens of thousands. Equal values, such as labels and
-// configs, are stored once and shared, so a compacted KafkaTopic must not be modified. A Compactor can be used concurrently.
-type Compactor struct {
+// CacheTransformer reduces the memory of cached KafkaTopics, of which there may be tens of thousands. Equal values, such as labels and
+// configs, are stored once and shared, so a compacted KafkaTopic must not be modified. A CacheTransformer can be used concurrently.
+type CacheTransformer struct {
 	labels, annotations valueCache[map[string]string]
 	config              valueCache[apiv1.Config]
 	fieldManagers       valueCache[[]metav1.ManagedFieldsEntry]
@@ -26,10 +26,10 @@ type Compactor struct {
 	numbers             valueCache[*int64]
 }
 
-// Compact reduces the size of a KafkaTopic. managedFields make up nearly half of that size, and Sluice only needs them to find
+// ReduceMemory reduces the size of a KafkaTopic. managedFields make up nearly half of that size, and Sluice only needs them to find
 // out who added its finalizer, so the rest is dropped. The annotation in which kubectl keeps a copy of the whole resource is
 // removed too.
-func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
+func (c *CacheTransformer) ReduceMemory(t *apiv1.KafkaTopic) {
 	fieldManagers := finalizerFieldManagers(t.ManagedFields)
 	t.ManagedFields = c.fieldManagers.deduplicate(fieldManagers, fieldManagersCacheKey(fieldManagers))
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {

@@ -36,8 +36,8 @@ func decoded(t *testing.T) *apiv1.KafkaTopic {
 
 func TestCacheTransformPreservesEverythingButManagedFields(t *testing.T) {
 	kt, want := decoded(t), decoded(t)
-	new(Compactor).Compact(kt)
-	if !OwnsFinalizer(kt) {
+	new(CacheTransformer).ReduceMemory(kt)
+	if !FinalizerAddedBySluice(kt) {
 		t.Error("it no longer shows that our finalizer is our own")
 	}
 	if len(kt.ManagedFields) != 1 || kt.ManagedFields[0].Manager != apiv1.FieldManager {
@@ -52,13 +52,13 @@ func TestCacheTransformPreservesEverythingButManagedFields(t *testing.T) {
 func TestCacheTransformKeepsTheFieldManagerOfTheFinalizer(t *testing.T) {
 	kt := decoded(t)
 	kt.ManagedFields[1].Manager = "somebody"
-	new(Compactor).Compact(kt)
-	if OwnsFinalizer(kt) || len(kt.ManagedFields) != 1 || kt.ManagedFields[0].Manager != "somebody" {
+	new(CacheTransformer).ReduceMemory(kt)
+	if FinalizerAddedBySluice(kt) || len(kt.ManagedFields) != 1 || kt.ManagedFields[0].Manager != "somebody" {
 		t.Errorf("managedFields: %+v, want somebody's", kt.ManagedFields)
 	}
 	// A second time changes nothing.
 	again := kt.DeepCopy()
-	new(Compactor).Compact(again)
+	new(CacheTransformer).ReduceMemory(again)
 	if diff := cmp.Diff(kt, again); diff != "" {
 		t.Errorf("(-first +second):\n%s", diff)
 	}
@@ -66,19 +66,19 @@ func TestCacheTransformKeepsTheFieldManagerOfTheFinalizer(t *testing.T) {
 
 func TestCacheTransformAddsNothingToAnObjectWithoutFields(t *testing.T) {
 	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: apiv1.FieldManager}}}}
-	new(Compactor).Compact(kt)
+	new(CacheTransformer).ReduceMemory(kt)
 	if diff := cmp.Diff(&apiv1.KafkaTopic{}, kt); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
 func TestCachedKafkaTopicsShareTheMemoryOfEqualLabelsConfigsAndFinalizers(t *testing.T) {
-	c := new(Compactor)
+	c := new(CacheTransformer)
 	a, b, other := decoded(t), decoded(t), decoded(t)
 	other.Labels["strimzi.io/cluster"] = "west"
 	other.Spec.Config["retention.ms"] = apiextensionsv1.JSON{Raw: []byte("2000")}
 	for _, kt := range []*apiv1.KafkaTopic{a, b, other} {
-		c.Compact(kt)
+		c.ReduceMemory(kt)
 	}
 	same := func(x, y any) bool { return reflect.ValueOf(x).Pointer() == reflect.ValueOf(y).Pointer() }
 	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) || !same(a.ManagedFields, b.ManagedFields) || !same(a.Annotations, b.Annotations) {
@@ -93,12 +93,12 @@ func TestCachedKafkaTopicsShareTheMemoryOfEqualLabelsConfigsAndFinalizers(t *tes
 }
 
 func TestCacheTransformDropsTheLastAppliedAnnotation(t *testing.T) {
-	c := new(Compactor)
+	c := new(CacheTransformer)
 	alone, beside := decoded(t), decoded(t)
 	alone.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: stored}
 	beside.Annotations[corev1.LastAppliedConfigAnnotation] = stored
-	c.Compact(alone)
-	c.Compact(beside)
+	c.ReduceMemory(alone)
+	c.ReduceMemory(beside)
 	if alone.Annotations != nil {
 		t.Errorf("a map is held for the annotations %v", alone.Annotations)
 	}
@@ -108,21 +108,21 @@ func TestCacheTransformDropsTheLastAppliedAnnotation(t *testing.T) {
 }
 
 func TestCacheTransformDoesNotMixUpTheFieldManagersOfTwoObjects(t *testing.T) {
-	c := new(Compactor)
+	c := new(CacheTransformer)
 	ours, foreign := decoded(t), decoded(t)
 	foreign.ManagedFields[1].Manager = "somebody"
-	c.Compact(ours)
-	c.Compact(foreign)
-	if !OwnsFinalizer(ours) || OwnsFinalizer(foreign) {
+	c.ReduceMemory(ours)
+	c.ReduceMemory(foreign)
+	if !FinalizerAddedBySluice(ours) || FinalizerAddedBySluice(foreign) {
 		t.Errorf("owners %+v and %+v, want ours and somebody's", ours.ManagedFields, foreign.ManagedFields)
 	}
 }
 
 func TestCacheForDeduplicatingLabelsHasASizeLimit(t *testing.T) {
-	c := new(Compactor)
+	c := new(CacheTransformer)
 	for i := range 3 * maxCachedValues {
 		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
-		c.Compact(kt)
+		c.ReduceMemory(kt)
 		if kt.Labels["n"] != strconv.Itoa(i) {
 			t.Fatalf("labels of number %d: %v", i, kt.Labels)
 		}
@@ -152,7 +152,7 @@ func TestPackingStringsIntoOneAllocationPreservesOverlappingValues(t *testing.T)
 		kt := &apiv1.KafkaTopic{}
 		kt.Name, kt.ResourceVersion, kt.Status.TopicName, kt.Status.TopicID, kt.Spec.TopicName = names[0], names[1], names[2], names[3], new(names[4])
 		want := kt.DeepCopy()
-		new(Compactor).Compact(kt)
+		new(CacheTransformer).ReduceMemory(kt)
 		if diff := cmp.Diff(want, kt); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", names, diff)
 		}

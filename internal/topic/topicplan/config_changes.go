@@ -15,10 +15,10 @@ import (
 // decideConfig adds the config changes of an existing topic to the plan, with their warnings and problems.
 func decideConfig(p *Plan, desired Desired, observed *Observed, recent RecentWrites, now time.Time) {
 	for name, write := range recent.Writes {
-		if write.Unsettled(now) {
+		if write.MayBePropagating(now) {
 			// Decide has already checked that the broker that answered shows this write. Keep remembering the write, because
 			// another broker may still show the old value.
-			write.Shown = true
+			write.SeenInKafka = true
 			p.rememberWrite(name, write)
 		}
 	}
@@ -67,9 +67,9 @@ func decideMatchingConfig(p *Plan, d difference, lastWrite Write) {
 		// This write was already tried, and is not repeated. If a value equals the default, some Kafka services keep showing it
 		// as inherited after the write, and others refuse the write.
 		p.rememberWrite(d.op.Name,
-			Write{Value: lastWrite.Value, At: lastWrite.At, Refused: lastWrite.Refused, Checked: true, Left: d.current.Value})
+			Write{Value: lastWrite.Value, At: lastWrite.At, Refused: lastWrite.Refused, ResultKnown: true, ValueAfterWrite: d.current.Value})
 	default:
-		p.Defaults = append(p.Defaults, d.op)
+		p.ExplicitDefaultOps = append(p.ExplicitDefaultOps, d.op)
 	}
 }
 
@@ -81,7 +81,7 @@ func decideMatchingConfig(p *Plan, d difference, lastWrite Write) {
 func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Write, now time.Time) {
 	name, warning := d.op.Name, d.warning()
 	switch {
-	case lastWrite.matches(d.op) && !lastWrite.Shown:
+	case lastWrite.matches(d.op) && !lastWrite.SeenInKafka:
 		lastWrite = lastWrite.withIneffectiveResult(d)
 	case desired.hasWarning(warning):
 		// The status already warns that writes do not remove this difference. Sluice found that out before it restarted, or
@@ -90,7 +90,7 @@ func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Wri
 	default:
 		lastWrite = Write{}
 	}
-	if lastWrite.Misses > 0 {
+	if lastWrite.IneffectiveCount > 0 {
 		p.rememberWrite(name, lastWrite)
 	}
 	switch {
@@ -99,7 +99,7 @@ func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Wri
 		if !lastWrite.isRetryDue(now) {
 			return
 		}
-	case lastWrite.Misses > 0:
+	case lastWrite.IneffectiveCount > 0:
 		p.Problems = append(p.Problems, d.stillDiffersProblem())
 	}
 	p.Ops = append(p.Ops, d.op)
@@ -128,14 +128,14 @@ func (d difference) isRefusalTolerable(desired Desired) bool {
 
 // asIneffectiveWrite returns a Write that records that Kafka keeps this difference however often the config is written.
 func (d difference) asIneffectiveWrite(at time.Time) Write {
-	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.current.Value, Misses: maxIneffectiveWrites}
+	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, ResultKnown: true, ValueAfterWrite: d.current.Value, IneffectiveCount: maxIneffectiveWrites}
 }
 
 func (p *Plan) rememberWrite(option string, w Write) {
-	if p.Writes == nil {
-		p.Writes = Writes{}
+	if p.EarlierWrites == nil {
+		p.EarlierWrites = Writes{}
 	}
-	p.Writes[option] = w
+	p.EarlierWrites[option] = w
 }
 
 // warning returns the warning about a difference that Kafka keeps despite all writes.

@@ -38,13 +38,13 @@ func actionForDeletedResource(in ActionInput) ActionPlan {
 	case !mayHaveManagedTopic(in):
 		return ActionPlan{Action: Release, Reason: "it is deleted and never managed its topic"}
 	case IsInternal(in.Topic.ClaimedName()):
-		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", Keeps: true}
+		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", ReportTopicKept: true}
 	case len(in.Topic.ClaimedName()) > configdef.MaxStringBytes:
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic name is too long to exist in Kafka"}
 	case hasManager && !manager.Deleting && manager.Resource != keyOf(in.Topic):
-		return ActionPlan{Action: Release, KeptFor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
+		return ActionPlan{Action: Release, Successor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
 	case in.ProtectedBy != nil:
-		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(in.ProtectedBy)), Keeps: true}
+		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(in.ProtectedBy)), ReportTopicKept: true}
 	default:
 		return ActionPlan{Action: Delete, Reason: "it is deleted"}
 	}
@@ -86,7 +86,7 @@ func mayHaveManagedTopic(in ActionInput) bool {
 		// Sluice adds its finalizer right before it creates a topic, or once it has taken one over, and writes the status after
 		// that. A finalizer that someone else added proves nothing: manifests that are exported from a cluster include it, and
 		// the topic may be older than the resource.
-		return OwnsFinalizer(in.Topic)
+		return FinalizerAddedBySluice(in.Topic)
 	}
 }
 
@@ -107,10 +107,10 @@ func ProvesOwnership(t *apiv1.KafkaTopic) bool {
 	return t.Status.TopicName != "" && (t.Status.TopicID != "" || wasReady(t))
 }
 
-// Manages reports whether the status says that the resource manages the topic with this ID. Normally the IDs are compared. If
+// StatusSaysManages reports whether the status says that the resource manages the topic with this ID. Normally the IDs are compared. If
 // Kafka has no topic IDs, id is empty, and a topic name in the status suffices. If only the status lacks an ID, it must also be
 // Ready: Strimzi's topic operator does not always write an ID, and writes the name even of a topic that it never reached.
-func Manages(t *apiv1.KafkaTopic, id string) bool {
+func StatusSaysManages(t *apiv1.KafkaTopic, id string) bool {
 	in := t.Status
 	switch {
 	case in.TopicName == "":
@@ -129,8 +129,8 @@ func wasReady(t *apiv1.KafkaTopic) bool {
 	})
 }
 
-// OwnsFinalizer reports whether Sluice added the finalizer. Strimzi's topic operator uses a finalizer with the same name.
-func OwnsFinalizer(t *apiv1.KafkaTopic) bool {
+// FinalizerAddedBySluice reports whether Sluice added the finalizer. Strimzi's topic operator uses a finalizer with the same name.
+func FinalizerAddedBySluice(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
 		return e.Manager == apiv1.FieldManager && includesSluiceFinalizer(e)
 	})

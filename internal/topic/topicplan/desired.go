@@ -60,17 +60,17 @@ func (d Desired) AtCreation() map[string]string {
 // be acted on. Admission refuses such a resource, but it may be older than the admission rules. Invalid values are ignored in
 // configs that are unmanaged, or that Sluice may not alter.
 func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
-	return DesiredIn(map[string]string{}, t, alterable)
+	return DesiredReusingMap(map[string]string{}, t, alterable)
 }
 
-// DesiredIn is like DesiredOf, but saves an allocation by using emptyMap for Desired.Config.
-func DesiredIn(emptyMap map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
+// DesiredReusingMap is like DesiredOf, but saves an allocation by using emptyMap for Desired.Config.
+func DesiredReusingMap(emptyMap map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	desired := Desired{
 		// ClaimedName is status.topicName, or the name that the spec asks for if the resource manages no topic yet.
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
 		Config: emptyMap, scope: configScopeOf(t, alterable),
-		conditions: t.Status.Conditions, configsAccepted: Applied(t),
+		conditions: t.Status.Conditions, configsAccepted: AllConfigsApplied(t),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {

@@ -51,9 +51,9 @@ func FuzzDecide(f *testing.F) {
 			t.Errorf("something is left to be done: %+v", again)
 		}
 		for _, known := range []bool{false, true} {
-			observed.MovingKnown = known
+			observed.ReassignmentsKnown = known
 			plan := DecideReplicas(ReplicasInput{
-				Current: kt.Status.ReplicasChange, Desired: w.Replicas, Observed: observed, Engine: state&1 == 0,
+				Current: kt.Status.ReplicasChange, Desired: w.Replicas, Observed: observed, HasEngine: state&1 == 0,
 				Progress: &replicationfactor.Progress{State: replicationfactor.State(state >> 1)},
 			})
 			if plan.Start && (plan.Next == nil || plan.Next.TargetReplicas < 1) {
@@ -66,7 +66,7 @@ func FuzzDecide(f *testing.F) {
 // taken applies a plan to the observed topic.
 func taken(w Desired, p Plan, observed *Observed) {
 	observed.Options = maps.Clone(observed.Options)
-	for _, op := range slices.Concat(p.Ops, p.Defaults) {
+	for _, op := range slices.Concat(p.Ops, p.ExplicitDefaultOps) {
 		if op.Delete {
 			delete(observed.Options, op.Name)
 		} else {

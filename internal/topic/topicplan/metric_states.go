@@ -35,7 +35,7 @@ func StateOf(t *apiv1.KafkaTopic) State {
 		return StatePaused
 	case t.Status.ObservedGeneration != t.Generation:
 		return StatePending
-	case ReadyNow(t):
+	case ReadyAtCurrentGeneration(t):
 		return StateReady
 	default:
 		return StateNotReady

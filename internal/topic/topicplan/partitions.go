@@ -21,9 +21,9 @@ func decidePartitions(p *Plan, desired Desired, observed *Observed, recent Recen
 		p.Problems = append(p.Problems, Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 			"spec.partitions: at most %d partitions can be added at a time: the topic has %d. Set it to %d or less first, not %d",
 			maxPartitionsPerRequest, observed.Partitions, int64(observed.Partitions)+maxPartitionsPerRequest, desired.Partitions)})
-	case recent.GrowthRefused == observed.Partitions && recent.GrowthError != "":
+	case recent.PartitionCountAtRefusal == observed.Partitions && recent.AddPartitionsError != "":
 		// Kafka has just refused to add partitions, and the count is unchanged, so the refusal was not due to stale metadata.
-		p.Problems = append(p.Problems, Problem{apiv1.ReasonKafkaError, recent.GrowthError})
+		p.Problems = append(p.Problems, Problem{apiv1.ReasonKafkaError, recent.AddPartitionsError})
 	default:
 		p.GrowTo = desired.Partitions
 	}

@@ -13,7 +13,7 @@ import (
 // topic, which the brokers may not show yet.
 func Decide(desired Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
 	if why := describeStaleness(observed, recent, now); why != "" {
-		return Plan{Stale: why, Writes: recent.Writes}
+		return Plan{StaleReason: why, EarlierWrites: recent.Writes}
 	}
 	if observed == nil && desired.Internal {
 		return Plan{Problems: []Problem{missingInternalTopicProblem()}}
@@ -22,7 +22,7 @@ func Decide(desired Desired, observed *Observed, recent RecentWrites, now time.T
 		return Plan{Create: len(desired.creationProblems) == 0, Problems: desired.creationProblems, Warnings: Warnings(desired, nil)}
 	}
 	if why := recent.Writes.describeFirstUnobserved(observed, now); why != "" {
-		return Plan{Stale: why, Writes: recent.Writes}
+		return Plan{StaleReason: why, EarlierWrites: recent.Writes}
 	}
 	var p Plan
 	decideConfig(&p, desired, observed, recent, now)
@@ -40,18 +40,18 @@ type Plan struct {
 	GrowTo int32
 	// Ops are the changes to the topic's configs, sorted by name.
 	Ops []ConfigOp
-	// Defaults are operations for the configs that have the desired value only because it is the cluster's default. They set that
+	// ExplicitDefaultOps are operations for the configs that have the desired value only because it is the cluster's default. They set that
 	// value on the topic itself, so that the topic keeps it when the default changes.
-	Defaults []ConfigOp
+	ExplicitDefaultOps []ConfigOp
 	// Problems keep the topic from being ready, even if all planned changes succeed.
 	Problems []Problem
 	// Warnings become Warning conditions in the status. They do not keep the topic from being ready.
 	Warnings []Problem
-	// Writes are Sluice's earlier config writes that the next call of Decide still needs, because brokers may not show them
+	// EarlierWrites are Sluice's earlier config writes that the next call of Decide still needs, because brokers may not show them
 	// yet, or because they had no effect.
-	Writes Writes
-	// Stale is a message if the observed state does not show one of Sluice's recent writes yet. Nothing else is planned then.
-	Stale string
+	EarlierWrites Writes
+	// StaleReason is a message if the observed state does not show one of Sluice's recent writes yet. Nothing else is planned then.
+	StaleReason string
 
 	// optionalOps has, by config name, the Ops that the topic can be ready without. If Kafka refuses one, that is only a
 	// warning.
@@ -60,12 +60,12 @@ type Plan struct {
 
 // Empty reports whether nothing has to be changed in Kafka.
 func (p Plan) Empty() bool {
-	return !p.Create && p.GrowTo == 0 && len(p.Ops) == 0 && len(p.Defaults) == 0 && p.Stale == ""
+	return !p.Create && p.GrowTo == 0 && len(p.Ops) == 0 && len(p.ExplicitDefaultOps) == 0 && p.StaleReason == ""
 }
 
-// RequireDefaults moves the named configs from Defaults to Ops, so that the topic is ready only when they are set.
-func (p *Plan) RequireDefaults(configNames []string) {
-	p.Defaults = slices.DeleteFunc(p.Defaults, func(op ConfigOp) bool {
+// RequireSetOnTopic moves the named configs from Defaults to Ops, so that the topic is ready only when they are set.
+func (p *Plan) RequireSetOnTopic(configNames []string) {
+	p.ExplicitDefaultOps = slices.DeleteFunc(p.ExplicitDefaultOps, func(op ConfigOp) bool {
 		required := slices.Contains(configNames, op.Name)
 		if required {
 			p.Ops = append(p.Ops, op)
@@ -82,10 +82,10 @@ type Observed struct {
 	// Replicas has the replica count of each partition, including replicas that a reassignment adds or removes. The count is 0
 	// if Kafka lists no replicas, as with Azure Event Hubs.
 	Replicas []int16
-	// Moving has the target replica count of each partition that is being reassigned. It needs an extra request, and is valid
-	// only if MovingKnown is set.
-	Moving      map[int32]int
-	MovingKnown bool
+	// TargetReplicaCounts has the target replica count of each partition that is being reassigned. It needs an extra request, and is valid
+	// only if ReassignmentsKnown is set.
+	TargetReplicaCounts map[int32]int
+	ReassignmentsKnown  bool
 	// Options has the topic's configs by name: at least those that are set on the topic, those in spec.config, and
 	// min.insync.replicas. It is nil if the configs are unknown.
 	Options map[string]Option

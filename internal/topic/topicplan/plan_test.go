@@ -48,7 +48,7 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 		"a value that is the cluster's default is set on the topic, too": {
 			desired:  desiredConfig(map[string]string{"retention.ms": "100", "other": "1"}),
 			observed: observedWith(map[string]Option{"retention.ms": long("100", false), "other": long("2", false)}),
-			want:     Plan{Ops: []ConfigOp{{Name: "other", Value: "1"}}, Defaults: []ConfigOp{{Name: "retention.ms", Value: "100"}}},
+			want:     Plan{Ops: []ConfigOp{{Name: "other", Value: "1"}}, ExplicitDefaultOps: []ConfigOp{{Name: "retention.ms", Value: "100"}}},
 		},
 		"but neither min.insync.replicas nor a read-only option": {
 			desired:  desiredConfig(map[string]string{MinInSync: "1", "retention.ms": "100"}),
@@ -63,12 +63,12 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 			desired:  desiredConfig(map[string]string{"retention.ms": "100"}),
 			observed: observedWith(map[string]Option{"retention.ms": long("100", false)}),
 			memory:   RecentWrites{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour)}}},
-			want:     Plan{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), Checked: true, Left: "100"}}},
+			want:     Plan{EarlierWrites: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "100"}}},
 		},
 		"and again when the default has changed": {
 			desired:  desiredConfig(map[string]string{"retention.ms": "100"}),
 			observed: observedWith(map[string]Option{"retention.ms": long("200", false)}),
-			memory:   RecentWrites{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), Checked: true, Left: "100"}}},
+			memory:   RecentWrites{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "100"}}},
 			want:     Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "100"}}},
 		},
 		"options that differ are set, those set by others deleted, in order": {
@@ -108,107 +108,107 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 		},
 		"a growth that Kafka refused after a fresh look is a problem": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil),
-			memory:       RecentWrites{GrowthRefused: 3, GrowthError: "INVALID_PARTITIONS"},
+			memory:       RecentWrites{PartitionCountAtRefusal: 3, AddPartitionsError: "INVALID_PARTITIONS"},
 			wantProblems: []string{"INVALID_PARTITIONS"},
 		},
 		"a growth that was refused at another count is planned again": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil),
-			memory: RecentWrites{GrowthRefused: 2, GrowthError: "INVALID_PARTITIONS"}, want: Plan{GrowTo: 5},
+			memory: RecentWrites{PartitionCountAtRefusal: 2, AddPartitionsError: "INVALID_PARTITIONS"}, want: Plan{GrowTo: 5},
 		},
 		"an option written a moment ago may not show yet": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
 			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}}},
 			want: Plan{
-				Stale:  "option retention.ms was written a moment ago",
-				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}},
+				StaleReason:   "option retention.ms was written a moment ago",
+				EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}},
 			},
 		},
 		"nor may it where it is no longer desired": {
 			desired: desiredConfig(nil), observed: observedWith(nil),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime + 1)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-MaxPropagationDelay + 1)}}},
 			want: Plan{
-				Stale:  "option retention.ms was written a moment ago",
-				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime + 1)}},
+				StaleReason:   "option retention.ms was written a moment ago",
+				EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-MaxPropagationDelay + 1)}},
 			},
 		},
 		"nor a removal of what is desired again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "2"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
 			memory: RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
 			want: Plan{
-				Stale:  "option retention.ms was written a moment ago",
-				Writes: Writes{"retention.ms": {Delete: true, At: now}},
+				StaleReason:   "option retention.ms was written a moment ago",
+				EarlierWrites: Writes{"retention.ms": {Delete: true, At: now}},
 			},
 		},
 		"a removal that shows is done": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", false)}),
 			memory: RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
-			want:   Plan{Writes: Writes{"retention.ms": {Delete: true, At: now, Shown: true}}},
+			want:   Plan{EarlierWrites: Writes{"retention.ms": {Delete: true, At: now, SeenInKafka: true}}},
 		},
 		"a write that does not show is repeated, and the topic is not ready": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
 			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute)}}},
 			want: Plan{
-				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
-				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 1}},
+				Ops:           []ConfigOp{{Name: "retention.ms", Value: "1"}},
+				EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 1}},
 			},
 			wantProblems: []string{"retention.ms"},
 		},
 		"after the third time the value is Kafka's, and is warned of": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
-			want:         Plan{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
+			memory:       RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
+			want:         Plan{EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"but it is tried again within the hour": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 900}}},
 			want: Plan{
-				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
-				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}},
+				Ops:           []ConfigOp{{Name: "retention.ms", Value: "1"}},
+				EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 900}},
 			},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an option that somebody changed since is set again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("3", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
 			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"and so is one whose write was shown": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Shown: true, Left: "2", Misses: 2}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), SeenInKafka: true, ValueAfterWrite: "2", IneffectiveCount: 2}}},
 			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"a removal that never shows is warned of too": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
-			want:         Plan{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
+			memory:       RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
+			want:         Plan{EarlierWrites: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an old write that is no longer desired is forgotten": {
-			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
+			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-MaxPropagationDelay)}}},
 		},
 		"a write that shows is forgotten": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("1", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-MaxPropagationDelay)}}},
 		},
 		"a created topic that is not shown yet is not created again": {
 			desired: desiredConfig(nil), memory: RecentWrites{At: now.Add(-time.Second), Partitions: 3},
-			want: Plan{Stale: "the topic was created but is not shown yet"},
+			want: Plan{StaleReason: "the topic was created but is not shown yet"},
 		},
 		"a created topic that is not shown for long is created again": {
-			desired: desiredConfig(nil), memory: RecentWrites{At: now.Add(-BeliefTime), Partitions: 3}, want: Plan{Create: true},
+			desired: desiredConfig(nil), memory: RecentWrites{At: now.Add(-MaxPropagationDelay), Partitions: 3}, want: Plan{Create: true},
 		},
 		"fewer partitions than were made are not believed": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil), memory: RecentWrites{At: now, Partitions: 5},
-			want: Plan{Stale: "the topic has 5 partitions but 3 are shown"},
+			want: Plan{StaleReason: "the topic has 5 partitions but 3 are shown"},
 		},
 		"a deleted topic that is still shown is not believed": {
 			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, Deleted: true, ID: "id"},
-			want: Plan{Stale: "the topic was deleted but is still shown"},
+			want: Plan{StaleReason: "the topic was deleted but is still shown"},
 		},
 		"a created topic is not mistaken for the one before it": {
 			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, ID: "new", Partitions: 3},
-			want: Plan{Stale: "Kafka still shows an older topic of the same name"},
+			want: Plan{StaleReason: "Kafka still shows an older topic of the same name"},
 		},
 		"a topic of Kafka's own is not created": {
 			desired: Desired{Partitions: 3, Replicas: BrokerDefault, Internal: true}, wantProblems: []string{"creates it on first use"},
@@ -251,12 +251,12 @@ func TestUnchangedStatusKeepsItsTransitionTimes(t *testing.T) {
 	kt.Generation = 1
 	warning := []Problem{{Reason: "InvalidConfig", Message: "w"}}
 	o := StatusInput{Name: "t", Known: true, ID: "id", Partitions: 1, Replicas: 1}
-	kt.Status = ReadyStatus(kt, o, nil, warning, now)
-	again := ReadyStatus(kt, o, nil, warning, now.Add(time.Hour))
+	kt.Status = ReconciledStatus(kt, o, nil, warning, now)
+	again := ReconciledStatus(kt, o, nil, warning, now.Add(time.Hour))
 	if diff := cmp.Diff(kt.Status, again); diff != "" {
 		t.Errorf("an unchanged status differs: %s", diff)
 	}
-	broken := ReadyStatus(kt, StatusInput{}, []Problem{{"KafkaError", "first"}, {"NotSupported", "second"}}, warning, now.Add(time.Hour))
+	broken := ReconciledStatus(kt, StatusInput{}, []Problem{{"KafkaError", "first"}, {"NotSupported", "second"}}, warning, now.Add(time.Hour))
 	if SameStatus(kt.Status, broken, KeptFields{}) {
 		t.Error("a new problem went unseen")
 	}

@@ -10,14 +10,14 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// SettleTime is how long Sluice waits after writing a config before it checks whether the write took effect. It is short, so
+// VerifyWriteDelay is how long Sluice waits after writing a config before it checks whether the write took effect. It is short, so
 // that the check comes before anybody else changes the config.
-const SettleTime = time.Second
+const VerifyWriteDelay = time.Second
 
-// BeliefTime is how long Sluice assumes that a broker is merely lagging if it does not show one of Sluice's writes. An idle
+// MaxPropagationDelay is how long Sluice assumes that a broker is merely lagging if it does not show one of Sluice's writes. An idle
 // broker shows a write in well under half a second; on an overloaded machine it took up to twenty seconds. After this time,
 // Sluice trusts the broker: another client may have changed the topic, or Kafka may have altered the value.
-const BeliefTime = 30 * time.Second
+const MaxPropagationDelay = 30 * time.Second
 
 // RecentWrites are Sluice's writes to one topic that may not be observable yet: a broker answers from its own copy of the
 // metadata, which lags behind the KRaft controller's (KIP-500).
@@ -30,35 +30,35 @@ type RecentWrites struct {
 	ID string
 	// Partitions is the topic's partition count after that write.
 	Partitions int32
-	// GrowthRefused is the partition count that the topic had when Kafka refused to add partitions, and GrowthError is Kafka's
+	// PartitionCountAtRefusal is the partition count that the topic had when Kafka refused to add partitions, and AddPartitionsError is Kafka's
 	// error message. They are zero and empty if there was no refusal.
-	GrowthRefused int32
-	GrowthError   string
-	// Exists is Kafka's error message if it refused to create the topic because the topic already exists.
-	Exists string
+	PartitionCountAtRefusal int32
+	AddPartitionsError      string
+	// AlreadyExistsError is Kafka's error message if it refused to create the topic because the topic already exists.
+	AlreadyExistsError string
 	// Writes has the config writes that are recent, or whose values Kafka does not show.
 	Writes Writes
-	// Begun is a replication factor change that started at BegunAt. It is kept until it appears in the resource's status.
-	Begun   *apiv1.ReplicasChange
-	BegunAt time.Time
+	// StartedReplicasChange is a replication factor change that started at ReplicasChangeStartedAt. It is kept until it appears in the resource's status.
+	StartedReplicasChange   *apiv1.ReplicasChange
+	ReplicasChangeStartedAt time.Time
 }
 
-// Wrote records that Kafka accepted the write of a config. If the same write has repeatedly had no effect, Sluice does not
+// RecordAcceptedOp records that Kafka accepted the write of a config. If the same write has repeatedly had no effect, Sluice does not
 // wait for its result.
-func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
+func (r *RecentWrites) RecordAcceptedOp(op ConfigOp, at time.Time) {
 	w := Write{Value: op.Value, Delete: op.Delete, At: at}
-	if last := r.Writes[op.Name]; last.matches(op) && !last.Shown {
-		w.Left, w.Misses = last.Left, last.Misses
+	if last := r.Writes[op.Name]; last.matches(op) && !last.SeenInKafka {
+		w.ValueAfterWrite, w.IneffectiveCount = last.ValueAfterWrite, last.IneffectiveCount
 	}
 	if w.isKnownIneffective() {
-		w.Checked = true
-		w.Misses++
+		w.ResultKnown = true
+		w.IneffectiveCount++
 	}
-	r.Record(op.Name, w)
+	r.SetLastWrite(op.Name, w)
 }
 
-// Record stores a write of a config.
-func (r *RecentWrites) Record(config string, w Write) {
+// SetLastWrite stores a write of a config.
+func (r *RecentWrites) SetLastWrite(config string, w Write) {
 	if r.Writes == nil {
 		r.Writes = Writes{}
 	}
@@ -68,19 +68,19 @@ func (r *RecentWrites) Record(config string, w Write) {
 // begunChangeLifetime is how long a started replication factor change is remembered if it cannot be written to the status.
 const begunChangeLifetime = time.Hour
 
-// Change returns the current replication factor change: Begun if the status does not show it yet, and otherwise
+// CurrentReplicasChange returns the current replication factor change: Begun if the status does not show it yet, and otherwise
 // status.replicasChange.
-func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
-	if r.Begun != nil {
-		return r.Begun
+func (r RecentWrites) CurrentReplicasChange(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
+	if r.StartedReplicasChange != nil {
+		return r.StartedReplicasChange
 	}
 	return t.Status.ReplicasChange
 }
 
 // Expired reports whether r can be discarded, because none of its writes matters anymore.
 func (r RecentWrites) Expired(now time.Time) bool {
-	return now.Sub(r.At) >= BeliefTime && r.Writes.allPropagated(now) && r.GrowthError == "" &&
-		(r.Begun == nil || now.Sub(r.BegunAt) >= begunChangeLifetime)
+	return now.Sub(r.At) >= MaxPropagationDelay && r.Writes.allPropagated(now) && r.AddPartitionsError == "" &&
+		(r.StartedReplicasChange == nil || now.Sub(r.ReplicasChangeStartedAt) >= begunChangeLifetime)
 }
 
 // Writes holds the last write of each config.
@@ -89,7 +89,7 @@ type Writes map[string]Write
 // allPropagated reports whether all writes have been observed, and every broker has had time to apply them.
 func (writes Writes) allPropagated(now time.Time) bool {
 	for _, w := range writes {
-		if !w.Shown || w.Unsettled(now) {
+		if !w.SeenInKafka || w.MayBePropagating(now) {
 			return false
 		}
 	}
@@ -102,15 +102,15 @@ type Write struct {
 	Delete bool
 	At     time.Time
 	// Refused is set if Kafka refused the write. It is recorded only for a write that sets a config to the value which the
-	// topic already inherits (Plan.Defaults).
+	// topic already inherits (Plan.ExplicitDefaultOps).
 	Refused bool
-	// Shown is set once Kafka has shown the written value. A different value after that was written by another client.
-	Shown bool
-	// Checked is set once the result of the write is known. Left is the value that Kafka showed after the write.
-	Checked bool
-	Left    string
-	// Misses counts the consecutive writes that had no effect: Kafka accepted them, but then showed Left instead of Value.
-	Misses int
+	// SeenInKafka is set once Kafka has shown the written value. A different value after that was written by another client.
+	SeenInKafka bool
+	// ResultKnown is set once the result of the write is known. Left is the value that Kafka showed after the write.
+	ResultKnown     bool
+	ValueAfterWrite string
+	// IneffectiveCount counts the consecutive writes that had no effect: Kafka accepted them, but then showed Left instead of Value.
+	IneffectiveCount int
 }
 
 // maxIneffectiveWrites is the number of ineffective writes after which Sluice concludes that Kafka itself alters or ignores the
@@ -124,34 +124,34 @@ const (
 )
 
 // isKnownIneffective reports whether so many writes have had no effect that Kafka itself must be altering or ignoring the value.
-func (w Write) isKnownIneffective() bool { return w.Misses >= maxIneffectiveWrites }
+func (w Write) isKnownIneffective() bool { return w.IneffectiveCount >= maxIneffectiveWrites }
 
 // isRetryDue reports whether it is time to repeat a write that Kafka keeps altering or ignoring.
 func (w Write) isRetryDue(now time.Time) bool {
-	doublings := min(w.Misses-maxIneffectiveWrites, 4)
+	doublings := min(w.IneffectiveCount-maxIneffectiveWrites, 4)
 	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
 
-// Unsettled reports whether the write is so recent that a broker may still show the old value.
-func (w Write) Unsettled(now time.Time) bool {
-	return !w.Checked && now.Sub(w.At) < BeliefTime
+// MayBePropagating reports whether the write is so recent that a broker may still show the old value.
+func (w Write) MayBePropagating(now time.Time) bool {
+	return !w.ResultKnown && now.Sub(w.At) < MaxPropagationDelay
 }
 
 // withIneffectiveResult returns the Write, updated with the observation that Kafka still shows another value than was written.
 // Each write is counted as ineffective at most once. The count starts again if the shown value has changed, which suggests that
 // another client is writing.
 func (w Write) withIneffectiveResult(d difference) Write {
-	if w.Left != d.current.Value {
-		w.Misses = 0
+	if w.ValueAfterWrite != d.current.Value {
+		w.IneffectiveCount = 0
 	}
 	switch {
-	case w.Checked:
+	case w.ResultKnown:
 	case d.shownByKafka:
-		w.Misses++
+		w.IneffectiveCount++
 	default:
-		w.Misses = maxIneffectiveWrites // the config is not shown at all, which no other client could have caused
+		w.IneffectiveCount = maxIneffectiveWrites // the config is not shown at all, which no other client could have caused
 	}
-	w.Checked, w.Left = true, d.current.Value
+	w.ResultKnown, w.ValueAfterWrite = true, d.current.Value
 	return w
 }
 
@@ -173,7 +173,7 @@ func (writes Writes) describeFirstUnobserved(observed *Observed, now time.Time) 
 	}
 	for _, name := range slices.Sorted(maps.Keys(writes)) {
 		o, shown := observed.Options[name]
-		if w := writes[name]; w.Unsettled(now) && !w.isReflectedIn(o, shown) {
+		if w := writes[name]; w.MayBePropagating(now) && !w.isReflectedIn(o, shown) {
 			return fmt.Sprintf("option %s was written a moment ago", name)
 		}
 	}
@@ -187,7 +187,7 @@ func (w Write) matches(op ConfigOp) bool {
 
 // describeStaleness returns a message if the observation contradicts a recent creation, growth or deletion, and otherwise "".
 func describeStaleness(observed *Observed, recent RecentWrites, now time.Time) string {
-	if recent.At.IsZero() || now.Sub(recent.At) >= BeliefTime {
+	if recent.At.IsZero() || now.Sub(recent.At) >= MaxPropagationDelay {
 		return ""
 	}
 	switch {
@@ -196,7 +196,7 @@ func describeStaleness(observed *Observed, recent RecentWrites, now time.Time) s
 			return "the topic was deleted but is still shown"
 		}
 	case observed == nil:
-		return cmp.Or(recent.Exists, "the topic was created but is not shown yet")
+		return cmp.Or(recent.AlreadyExistsError, "the topic was created but is not shown yet")
 	case recent.ID != "" && recent.ID != observed.ID:
 		return "Kafka still shows an older topic of the same name"
 	case observed.Partitions < recent.Partitions:

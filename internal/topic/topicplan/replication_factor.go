@@ -20,15 +20,15 @@ func DecideReplicas(in ReplicasInput) ReplicasPlan {
 	case in.lacksReassignmentList(mismatched):
 		// A reassignment may already be fixing the difference, so wait until the reassignments are known.
 		return in.planUnchanged("the reassignments in flight are not known", AfterBackoff)
-	case !in.Engine && len(mismatched) == 0:
+	case !in.HasEngine && len(mismatched) == 0:
 		return ReplicasPlan{}
-	case !in.Engine:
+	case !in.HasEngine:
 		return ReplicasPlan{Problem: in.noEngineProblem(mismatched), Reason: "there is no engine"}
-	case Session(in.Current) != "":
+	case ReplicasChangeSessionID(in.Current) != "":
 		return in.planOngoingChange(mismatched)
 	case len(mismatched) > 0:
 		return in.planStart("partitions "+formatRanges(mismatched)+" differ", in.currentMessage())
-	case in.Current != nil && in.Desired != BrokerDefault && len(in.Observed.Moving) > 0:
+	case in.Current != nil && in.Desired != BrokerDefault && len(in.Observed.TargetReplicaCounts) > 0:
 		return in.planPending("", "a reassignment in flight fixes the difference", Soon)
 	default:
 		return ReplicasPlan{Reason: "nothing differs"}
@@ -44,19 +44,19 @@ const (
 	ChangeOngoing = "ongoing"
 )
 
-// Session returns the session ID of a change in progress; empty if there is none. The ID can be empty for an ongoing change
+// ReplicasChangeSessionID returns the session ID of a change in progress; empty if there is none. The ID can be empty for an ongoing change
 // too, if another operator, such as Strimzi's, wrote the status.
-func Session(change *apiv1.ReplicasChange) string {
+func ReplicasChangeSessionID(change *apiv1.ReplicasChange) string {
 	if change == nil || change.State != ChangeOngoing {
 		return ""
 	}
 	return change.SessionID
 }
 
-// AsksForReassignments reports whether the caller has to list the topic's reassignments before it calls DecideReplicas. That is
+// MustListReassignments reports whether the caller has to list the topic's reassignments before it calls DecideReplicas. That is
 // needed if the replication factor differs. It is also needed during a change, when the factor can look right too early,
 // because Kafka lists new replicas before they have been copied.
-func AsksForReassignments(desired Desired, observed *Observed, currentChange *apiv1.ReplicasChange, hasEngine bool) bool {
+func MustListReassignments(desired Desired, observed *Observed, currentChange *apiv1.ReplicasChange, hasEngine bool) bool {
 	return observed != nil && (hasEngine && currentChange != nil || len(mismatchedPartitions(desired.Replicas, observed)) > 0)
 }
 
@@ -67,9 +67,9 @@ type ReplicasInput struct {
 	// Desired is the desired replication factor, or BrokerDefault.
 	Desired  int16
 	Observed *Observed
-	// Engine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
-	Engine   bool
-	NoEngine string
+	// HasEngine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
+	HasEngine       bool
+	NoEngineMessage string
 	// Progress is the engine's progress on the change in Current. The caller must ask for it before describing the topic, so that
 	// Observed already shows the result of a finished change. Progress is nil if it is unknown, and Fault may then have the error
 	// message.
@@ -108,8 +108,8 @@ type ReplicasPlan struct {
 // lacksReassignmentList reports whether a decision would depend on reassignments that are not known. mismatched has the partitions
 // whose replica count differs from the desired count.
 func (in ReplicasInput) lacksReassignmentList(mismatched []int) bool {
-	pending := in.Engine && in.Current != nil && Session(in.Current) == "" && in.Desired != BrokerDefault
-	return !in.Observed.MovingKnown && (len(mismatched) > 0 || pending)
+	pending := in.HasEngine && in.Current != nil && ReplicasChangeSessionID(in.Current) == "" && in.Desired != BrokerDefault
+	return !in.Observed.ReassignmentsKnown && (len(mismatched) > 0 || pending)
 }
 
 // planOngoingChange handles a change that the engine has accepted. Only the engine decides when the change is done. If
@@ -135,10 +135,10 @@ func (in ReplicasInput) planOngoingChange(mismatched []int) ReplicasPlan {
 // planEndedChange handles a session that has ended, or that the engine no longer knows.
 func (in ReplicasInput) planEndedChange(mismatched []int) ReplicasPlan {
 	switch {
-	case len(mismatched) == 0 && !in.Observed.MovingKnown && in.Desired != BrokerDefault:
+	case len(mismatched) == 0 && !in.Observed.ReassignmentsKnown && in.Desired != BrokerDefault:
 		// Kafka lists new replicas before they have been copied, so wait until the reassignments are known.
 		return in.planUnchanged("the reassignments in flight are not known", AfterBackoff)
-	case len(mismatched) == 0 && len(in.Observed.Moving) == 0:
+	case len(mismatched) == 0 && len(in.Observed.TargetReplicaCounts) == 0:
 		return ReplicasPlan{Reason: "the session is over and nothing differs"}
 	case len(mismatched) == 0 && in.Desired == BrokerDefault:
 		return ReplicasPlan{Reason: "the session is over and spec.replicas is not set"}
@@ -218,14 +218,14 @@ func mismatchedPartitions(desired int16, observed *Observed) []int {
 }
 
 func (o *Observed) targetReplicaCount(partition int) int {
-	if n, moving := o.Moving[int32(partition)]; moving {
+	if n, moving := o.TargetReplicaCounts[int32(partition)]; moving {
 		return n
 	}
 	return int(o.Replicas[partition])
 }
 
 func (in ReplicasInput) noEngineProblem(mismatched []int) *Problem {
-	why := in.NoEngine
+	why := in.NoEngineMessage
 	if why == "" {
 		why = "nothing changes replication factors in this cluster"
 	}

@@ -26,7 +26,7 @@ func progress(s replicationfactor.State) *replicationfactor.Progress {
 
 // observedReplicas is a topic whose reassignments in flight are known.
 func observedReplicas(moving map[int32]int, replicas ...int16) *Observed {
-	return &Observed{ID: "id", Partitions: int32(len(replicas)), Replicas: replicas, Moving: moving, MovingKnown: true}
+	return &Observed{ID: "id", Partitions: int32(len(replicas)), Replicas: replicas, TargetReplicaCounts: moving, ReassignmentsKnown: true}
 }
 
 func TestDecideReplicasPlansTheNextStepOfAReplicationFactorChange(t *testing.T) {
@@ -98,7 +98,7 @@ func TestDecideReplicasPlansTheNextStepOfAReplicationFactorChange(t *testing.T) 
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			test.in.Engine = true
+			test.in.HasEngine = true
 			was := test.in.Current.DeepCopy()
 			got := DecideReplicas(test.in)
 			if diff := cmp.Diff(test.want, got.Next); diff != "" {
@@ -123,7 +123,7 @@ func TestReplicationFactorChangeWithoutARebalanceEngineIsNotSupported(t *testing
 		want []string
 	}{
 		"what differs is not supported": {
-			in:   ReplicasInput{Desired: 3, Observed: observedReplicas(nil, 2, 2, 3, 2, 1), NoEngine: "the moon is full"},
+			in:   ReplicasInput{Desired: 3, Observed: observedReplicas(nil, 2, 2, 3, 2, 1), NoEngineMessage: "the moon is full"},
 			want: []string{"is 2 instead of 3 on partitions 0-1, 3-4", "the moon is full"},
 		},
 		"what another operator began is forgotten": {
@@ -148,7 +148,7 @@ func TestReplicationFactorChangeWithoutARebalanceEngineIsNotSupported(t *testing
 }
 
 func TestStatusShowsWhetherAReplicationFactorChangeCouldBeStarted(t *testing.T) {
-	plan := DecideReplicas(ReplicasInput{Current: pending(3, "old"), Desired: 3, Observed: observedReplicas(nil, 2), Engine: true})
+	plan := DecideReplicas(ReplicasInput{Current: pending(3, "old"), Desired: 3, Observed: observedReplicas(nil, 2), HasEngine: true})
 	if begun := plan.Started("s", "most"); begun.Start || begun.Recheck != Soon || !cmp.Equal(begun.Next, ongoing(3, "most")) {
 		t.Errorf("begun: %+v", begun)
 	}
@@ -223,8 +223,8 @@ func (m *model) look(quiet bool) bool {
 			m.target = 0
 		}
 	}
-	in := ReplicasInput{Current: m.status, Desired: m.desired, Observed: observedReplicas(nil, m.replicas...), Engine: true}
-	if s := Session(m.status); s != "" && (quiet || m.r.IntN(4) > 0) {
+	in := ReplicasInput{Current: m.status, Desired: m.desired, Observed: observedReplicas(nil, m.replicas...), HasEngine: true}
+	if s := ReplicasChangeSessionID(m.status); s != "" && (quiet || m.r.IntN(4) > 0) {
 		p := replicationfactor.Progress{State: replicationfactor.Unknown}
 		switch {
 		case s == m.session && m.target != 0:

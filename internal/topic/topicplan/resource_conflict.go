@@ -53,7 +53,7 @@ func ClaimOf(t *apiv1.KafkaTopic, managerUID types.UID) (Claim, bool) {
 		Created:  t.CreationTimestamp.Time,
 		Recorded: managerUID != "" && t.UID == managerUID,
 		Proven:   ProvesOwnership(t),
-		Ready:    ReadyNow(t),
+		Ready:    ReadyAtCurrentGeneration(t),
 		Deleting: t.DeletionTimestamp != nil,
 	}, true
 }

@@ -21,15 +21,15 @@ type StatusInput struct {
 	Replicas   int64
 	// Change is the current replication factor change.
 	Change *apiv1.ReplicasChange
-	// Notices are the warnings that are carried over from status to status, such as the warning that the topic was recreated.
-	Notices []Problem
+	// PersistentWarnings are the warnings that are carried over from status to status, such as the warning that the topic was recreated.
+	PersistentWarnings []Problem
 	// Waiting reports that the problems may end by themselves, for example when Kafka has started.
 	Waiting bool
 }
 
-// ReadyStatus returns the status of a resource that was reconciled, whether or not it is ready. Ready is True if there are no
+// ReconciledStatus returns the status of a resource that was reconciled, whether or not it is ready. Ready is True if there are no
 // problems. Otherwise it is False, with the reason of the first problem.
-func ReadyStatus(t *apiv1.KafkaTopic, in StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
+func ReconciledStatus(t *apiv1.KafkaTopic, in StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
 	return statusOf(t, in, readyCondition(problems), warnings, now)
 }
 
@@ -55,13 +55,13 @@ func statusOf(t *apiv1.KafkaTopic, in StatusInput, mainCondition apiv1.Condition
 	// Sort the warnings, so that a different order does not cause a status write.
 	warnings = slices.Clone(warnings)
 	slices.SortFunc(warnings, func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
-	next.Conditions = conditionsOf(t, mainCondition, in.Waiting, append(warnings, in.Notices...), now)
+	next.Conditions = conditionsOf(t, mainCondition, in.Waiting, append(warnings, in.PersistentWarnings...), now)
 	return next
 }
 
-// ChangeStatus returns the current status with only status.replicasChange replaced. It is used when a reconciliation will be
+// StatusWithReplicasChange returns the current status with only status.replicasChange replaced. It is used when a reconciliation will be
 // retried, and the conditions are to stay as they are.
-func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.KafkaTopicStatus {
+func StatusWithReplicasChange(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.KafkaTopicStatus {
 	next := *t.Status.DeepCopy()
 	next.ReplicasChange = change
 	return next
@@ -71,7 +71,7 @@ func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.Kafka
 // topic, status.topicName is cleared, so that spec.topicName can be changed.
 func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
 	next := statusWithoutConditions(t)
-	notices := Notices(t, now)
+	notices := PersistentWarnings(t, now)
 	if p.Reason == apiv1.ReasonResourceConflict {
 		clearTopicFields(&next)
 		notices = nil
@@ -83,7 +83,7 @@ func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTop
 // WaitingStatus is the status of a resource whose Kafka is missing or unreachable. The resource is not ready, but is not marked
 // as failed, because the Kafka may simply be created after its topics.
 func WaitingStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
-	return ReadyStatus(t, StatusInput{Notices: Notices(t, now), Waiting: true}, []Problem{p}, nil, now)
+	return ReconciledStatus(t, StatusInput{PersistentWarnings: PersistentWarnings(t, now), Waiting: true}, []Problem{p}, nil, now)
 }
 
 // UnmanagedStatus returns the status of an unmanaged resource. It keeps the topic's name and ID, so that the topic can be
@@ -94,7 +94,7 @@ func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus 
 	if t.Status.TopicName == t.EffectiveName() {
 		next.TopicName, next.TopicID = t.Status.TopicName, t.Status.TopicID
 	}
-	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionUnmanaged, apiv1.AnnotationManaged, "false"), false, Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionUnmanaged, apiv1.AnnotationManaged, "false"), false, PersistentWarnings(t, now), now)
 	return next
 }
 
@@ -105,7 +105,7 @@ func PausedStatus(t *apiv1.KafkaTopic, fromOtherCluster bool, now time.Time) api
 	if fromOtherCluster {
 		clearTopicFields(&next)
 	}
-	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), false, Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAloneCondition(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), false, PersistentWarnings(t, now), now)
 	return next
 }
 
@@ -167,7 +167,7 @@ func readyCondition(problems []Problem) apiv1.Condition {
 	for i, p := range problems {
 		messages[i] = p.Message
 	}
-	return conditions.Unready(problems[0].Reason, strings.Join(messages, "; "))
+	return conditions.ReadyFalse(problems[0].Reason, strings.Join(messages, "; "))
 }
 
 // isFault reports whether mainCondition (Ready, Unmanaged or ReconciliationPaused) shows a fault, which is a problem that will
@@ -192,26 +192,26 @@ func conditionsOf(t *apiv1.KafkaTopic, mainCondition apiv1.Condition, waiting bo
 		list = append(list, conditions.True(apiv1.ConditionWarning, w.Reason, w.Message))
 	}
 	if fault {
-		list = conditions.WithFault(list)
+		list = conditions.WithNotReadyAndStalled(list)
 	}
-	return conditions.Replace(t.Status.Conditions, list, conditions.ByMessage, now)
+	return conditions.SetTransitionTimes(t.Status.Conditions, list, conditions.ByMessage, now)
 }
 
-// ReadyNow reports whether the status says Ready for the present generation.
-func ReadyNow(t *apiv1.KafkaTopic) bool {
+// ReadyAtCurrentGeneration reports whether the status says Ready for the present generation.
+func ReadyAtCurrentGeneration(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
-// HasReport reports whether an operator has written a status that describes the resource's topic. The status KafkaNotFound on a
+// HasTopicStatus reports whether an operator has written a status that describes the resource's topic. The status KafkaNotFound on a
 // new resource does not count, because it says nothing about the topic. If the Kafka is created later but no operator manages its
 // topics, nobody replaces that status.
-func HasReport(t *apiv1.KafkaTopic) bool {
+func HasTopicStatus(t *apiv1.KafkaTopic) bool {
 	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
 }
 
-// Applied reports whether the status says that Kafka has every config of the present generation.
-func Applied(t *apiv1.KafkaTopic) bool {
-	return ReadyNow(t) && !isRestoredStatus(t) && !hasWarningWithReason(t, apiv1.ReasonInvalidConfig)
+// AllConfigsApplied reports whether the status says that Kafka has every config of the present generation.
+func AllConfigsApplied(t *apiv1.KafkaTopic) bool {
+	return ReadyAtCurrentGeneration(t) && !isRestoredStatus(t) && !hasWarningWithReason(t, apiv1.ReasonInvalidConfig)
 }
 
 // isRestoredStatus reports whether the status was restored from a backup, which shows in a first condition that is older than

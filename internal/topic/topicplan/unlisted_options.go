@@ -11,10 +11,10 @@ import (
 // sluice.dev/kept-config of the KafkaTopic lists it. The functions in this file predict which configs an update of a KafkaTopic
 // will reset.
 
-// Unlisted returns the sorted names of the configs that Sluice will reset because an update removes them from the given
+// ResetByAnnotationEdit returns the sorted names of the configs that Sluice will reset because an update removes them from the given
 // annotation. Removing the whole annotation resets nothing, because Sluice takes that for an accident and restores the
-// annotation: see LostListing.
-func Unlisted(old, updated *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
+// annotation: see IsConfigAnnotationLost.
+func ResetByAnnotationEdit(old, updated *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
 	if _, stillAnnotated := updated.Annotations[annotation]; !stillAnnotated {
 		return nil
 	}
@@ -25,8 +25,8 @@ func Unlisted(old, updated *apiv1.KafkaTopic, annotation string, alterable Alter
 	})
 }
 
-// LeavesAlone reports whether Sluice neither sets nor resets a config of an existing topic.
-func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
+// NeitherSetsNorResets reports whether Sluice neither sets nor resets a config of an existing topic.
+func NeitherSetsNorResets(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 	s := configScopeOf(t, alterable)
 	if _, set := t.Spec.Config[config]; set {
 		return s.isUnmanaged(config) || !alterable.Allows(config)
@@ -40,9 +40,9 @@ func NeverReset(config string) bool { return controlsTieredStorage(config, tiere
 // tieredStorageEnabled is the value of a config such as remote.storage.enable while tiered storage is in use.
 const tieredStorageEnabled = "true"
 
-// ListedAgain reports whether Sluice will put a config back into an annotation instead of resetting it. That happens if the
+// WillRestoreToAnnotation reports whether Sluice will put a config back into an annotation instead of resetting it. That happens if the
 // update removes the whole annotation that listed the config. old may be nil.
-func ListedAgain(old, updated *apiv1.KafkaTopic, config string) bool {
+func WillRestoreToAnnotation(old, updated *apiv1.KafkaTopic, config string) bool {
 	if old == nil {
 		return false
 	}

@@ -48,7 +48,7 @@ func (s configScope) isKept(config string) bool { return s.kept[strings.ToLower(
 
 // preservedConfigWarnings returns warnings about the configs that stay on the topic only because the annotation
 // sluice.dev/unmanaged-config or sluice.dev/kept-config lists them. If such an annotation disappears later, the warning in the
-// status lets LostListing notice that.
+// status lets IsConfigAnnotationLost notice that.
 func preservedConfigWarnings(t *apiv1.KafkaTopic, desired Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
@@ -85,11 +85,11 @@ const (
 	ignoredWarningPrefix   = "spec.config: the annotation " + apiv1.AnnotationUnmanagedConfig + " lists "
 )
 
-// ReportsKept reports whether a warning in the status says that Sluice has left this config unchanged in Kafka. The warning
+// StatusSaysLeftUnchanged reports whether a warning in the status says that Sluice has left this config unchanged in Kafka. The warning
 // stays until Sluice has changed the config, even if a user has already removed it from the annotation. The names are parsed
 // from the warnings because Strimzi's status schema has no field for them.
-func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
-	if NeverReset(config) && Warned(t, tieredStorageWarning(config, tieredStorageEnabled)) {
+func StatusSaysLeftUnchanged(t *apiv1.KafkaTopic, config string) bool {
+	if NeverReset(config) && HasWarning(t, tieredStorageWarning(config, tieredStorageEnabled)) {
 		return true
 	}
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
@@ -108,19 +108,19 @@ func ignoredWarning(unmanaged []string) []Problem {
 		ignoredWarningPrefix+"%s, so the value here is ignored. Remove it from one of the two", words.List(unmanaged, maxNamesInMessage))}}
 }
 
-// Listing has the config names that must be added to an annotation, so that Sluice leaves those configs unchanged.
-type Listing struct {
+// ConfigsToPreserve has the config names that must be added to an annotation, so that Sluice leaves those configs unchanged.
+type ConfigsToPreserve struct {
 	Annotation string
 	// Options to add, sorted; empty if there is nothing to write.
 	Options []string
 }
 
-// ListFor returns the annotation in which to list the configs that are found on an existing topic. That is normally
+// AnnotationForPreservedConfigs returns the annotation in which to list the configs that are found on an existing topic. That is normally
 // sluice.dev/unmanaged-config. It is sluice.dev/kept-config in two cases:
 //   - The resource already has sluice.dev/unmanaged-config. That annotation may come from a manifest, and the next apply would
 //     undo Sluice's additions.
 //   - sluice.dev/kept-config was removed and has to be restored.
-func ListFor(t *apiv1.KafkaTopic) string {
+func AnnotationForPreservedConfigs(t *apiv1.KafkaTopic) string {
 	if _, hasAnnotation := t.Annotations[apiv1.AnnotationUnmanagedConfig]; hasAnnotation ||
 		isAnnotationLost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
 		return apiv1.AnnotationKeptConfig
@@ -128,9 +128,9 @@ func ListFor(t *apiv1.KafkaTopic) string {
 	return apiv1.AnnotationUnmanagedConfig
 }
 
-// Keep preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to reset
+// PreserveExtraConfigs preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to reset
 // them. It updates d as if the annotation already listed these configs, and returns their names, which the caller adds to it.
-func (d *Desired) Keep(observed *Observed, annotation string) Listing {
+func (d *Desired) PreserveExtraConfigs(observed *Observed, annotation string) ConfigsToPreserve {
 	names := d.configsToRemove(observed)
 	slices.Sort(names)
 	list := &d.scope.kept
@@ -143,11 +143,11 @@ func (d *Desired) Keep(observed *Observed, annotation string) Listing {
 		}
 		(*list)[strings.ToLower(name)] = true
 	}
-	return Listing{Annotation: annotation, Options: names}
+	return ConfigsToPreserve{Annotation: annotation, Options: names}
 }
 
 // Value returns the annotation's current value with the config names appended, or a problem if the result is too long.
-func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
+func (l ConfigsToPreserve) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 	value := strings.Join(l.Options, ",")
 	if existing := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); existing != "" {
 		value = existing + "," + value
@@ -165,10 +165,10 @@ func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 // of the limit.
 const maxAnnotationBytes = 4096
 
-// LostListing reports whether one of the two annotations is missing although the status still has the warning about the configs
+// IsConfigAnnotationLost reports whether one of the two annotations is missing although the status still has the warning about the configs
 // that it listed. `kubectl replace`, or `kubectl apply` after a restore, can remove the annotation by accident. To reset the
 // configs on purpose, a user keeps the annotation and removes their names.
-func LostListing(t *apiv1.KafkaTopic) bool {
+func IsConfigAnnotationLost(t *apiv1.KafkaTopic) bool {
 	return isAnnotationLost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
 		isAnnotationLost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)
 }

@@ -24,7 +24,7 @@ func TestStatusDeterminesWhetherAKafkaTopicManagesATopic(t *testing.T) {
 		"one of a Kafka without IDs":                      {apiv1.KafkaTopicStatus{TopicName: "orders", Conditions: refused}, "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Manages(&apiv1.KafkaTopic{Status: test.status}, test.id); got != test.want {
+			if got := StatusSaysManages(&apiv1.KafkaTopic{Status: test.status}, test.id); got != test.want {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})
@@ -53,7 +53,7 @@ func TestAdoptionKeepsConfigsThatAreMissingFromTheSpec(t *testing.T) {
 				t.Fatal(err)
 			}
 			w, _ := DesiredOf(test.topic, alterable)
-			if got := w.Keep(observedWith(seen), ListFor(test.topic)).Options; !slices.Equal(got, test.want) {
+			if got := w.PreserveExtraConfigs(observedWith(seen), AnnotationForPreservedConfigs(test.topic)).Options; !slices.Equal(got, test.want) {
 				t.Errorf("kept %v, want %v", got, test.want)
 			}
 			for _, op := range Decide(w, observedWith(seen), RecentWrites{}, now).Ops {
@@ -67,12 +67,12 @@ func TestAdoptionKeepsConfigsThatAreMissingFromTheSpec(t *testing.T) {
 
 func TestAnnotationKeepsItsEntriesWhenSluiceAppendsConfigNames(t *testing.T) {
 	for before, want := range map[string]string{"": "a,b", "X, y": "X, y,a,b", " x ,, ": " x,a,b"} {
-		got, problem := Listing{apiv1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
+		got, problem := ConfigsToPreserve{apiv1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
 		if got != want || problem != nil {
 			t.Errorf("%q becomes %q (%v), want %q", before, got, problem, want)
 		}
 	}
-	if _, problem := (Listing{apiv1.AnnotationUnmanagedConfig, []string{"a"}}).Value(resource(nil, unmanaging(strings.Repeat("x", 5000)))); problem == nil || len(problem.Message) > 1000 {
+	if _, problem := (ConfigsToPreserve{apiv1.AnnotationUnmanagedConfig, []string{"a"}}).Value(resource(nil, unmanaging(strings.Repeat("x", 5000)))); problem == nil || len(problem.Message) > 1000 {
 		t.Errorf("problem: %+v, want a short one", problem)
 	}
 }

@@ -33,11 +33,11 @@ func (s configScope) specConfigWarnings(specConfigs []string) []Problem {
 	return append(ignoredWarning(unmanaged), s.alterable.unalterableWarning(unalterable)...)
 }
 
-// Notices returns the warnings that are carried over from a KafkaTopic's old status to its new status, even if the topic was
+// PersistentWarnings returns the warnings that are carried over from a KafkaTopic's old status to its new status, even if the topic was
 // not observed:
 //   - the warnings about configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config preserve,
 //   - the warning that the topic was recreated, until it is recreatedWarningDays old.
-func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
+func PersistentWarnings(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	var notices []Problem
 	for _, c := range t.Status.Conditions {
 		if c.Type != apiv1.ConditionWarning {
@@ -57,23 +57,23 @@ func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	return notices
 }
 
-// Finding says whether the observed topic belongs to the resource, and whether the resource's old status still describes it.
-type Finding struct {
-	// Moved reports that the resource came from another Kafka cluster, so that its status describes a topic in that other
+// TopicOwnership says whether the observed topic belongs to the resource, and whether the resource's old status still describes it.
+type TopicOwnership struct {
+	// FromOtherCluster reports that the resource came from another Kafka cluster, so that its status describes a topic in that other
 	// cluster.
-	Moved bool
+	FromOtherCluster bool
 	// Managed reports that the resource manages the observed topic.
 	Managed bool
 	// Recreated is the warning that the resource's topic was deleted and replaced by a new topic, or nil.
 	Recreated *Problem
 }
 
-// NoticesAfter returns the Notices of a resource, updated with a new observation of its topic.
-func NoticesAfter(t *apiv1.KafkaTopic, desired Desired, observed *Observed, f Finding, now time.Time) []Problem {
+// UpdatedPersistentWarnings returns the Notices of a resource, updated with a new observation of its topic.
+func UpdatedPersistentWarnings(t *apiv1.KafkaTopic, desired Desired, observed *Observed, f TopicOwnership, now time.Time) []Problem {
 	var keptConfigWarnings, recreated []Problem
-	for _, n := range Notices(t, now) {
+	for _, n := range PersistentWarnings(t, now) {
 		switch {
-		case f.Moved:
+		case f.FromOtherCluster:
 		case n.Reason == apiv1.ReasonTopicRecreated:
 			recreated = append(recreated, n)
 		default:
@@ -96,8 +96,8 @@ func hasWarningWithReason(t *apiv1.KafkaTopic, reason string) bool {
 	})
 }
 
-// Warned reports whether the status of a resource has this warning.
-func Warned(t *apiv1.KafkaTopic, p Problem) bool { return hasWarning(t.Status.Conditions, p) }
+// HasWarning reports whether the status of a resource has this warning.
+func HasWarning(t *apiv1.KafkaTopic, p Problem) bool { return hasWarning(t.Status.Conditions, p) }
 
 func hasWarning(conditions []apiv1.Condition, p Problem) bool {
 	return slices.ContainsFunc(conditions, func(c apiv1.Condition) bool {

@@ -38,7 +38,7 @@ func AddWarnings(result rule.Result, object, old metav1.Object, related *rule.Re
 	}
 	isUpdate := old != nil && !reflect.ValueOf(old).IsNil()
 	// Run the rules, and keep only the warnings that the old object did not already have.
-	found := rule.Changes(object, old, isUpdate, func(o, _ metav1.Object) []rule.Finding {
+	found := rule.FindNewFaults(object, old, isUpdate, func(o, _ metav1.Object) []rule.Finding {
 		in := input{kind: kind, object: o, kafka: related.Kafka, related: related, entries: entriesOf(kind, o)}
 		if k, isKafka := o.(*apiv1.Kafka); isKafka {
 			in.kafka = k
@@ -87,7 +87,7 @@ func warnForEachEntry(check func(input, entry) string) func(input) []rule.Findin
 				// The value of a misspelled key may contain a password, so the finding does not show it. The real value goes
 				// into Element, which is never shown and only serves to notice that an update has changed the value.
 				f := rule.Finding{Path: e.path(), Message: message}
-				f.Element = f.Path.String() + "=" + e.value
+				f.DedupKey = f.Path.String() + "=" + e.value
 				if e.value != "" { // an empty value counts as not given: it may be the null with which a patch removes a key
 					f.Value = fieldIsSet
 				}
@@ -102,8 +102,8 @@ var unknownKeyRule = rule.Rule[input]{
 	Name: "annotation-unknown",
 	Summary: "An annotation or label begins with `sluice.dev/` but is not one of [Sluice's keys](../annotations.md), or it has the name of such a key " +
 		"with the wrong prefix. The warning suggests the nearest key.",
-	Reads: rule.ReadsValue,
-	Check: warnForEachEntry(checkUnknown),
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  warnForEachEntry(checkUnknown),
 }
 
 func checkUnknown(in input, e entry) string {
@@ -122,10 +122,10 @@ func checkUnknown(in input, e entry) string {
 }
 
 var misplacedRule = rule.Rule[input]{
-	Name:    "annotation-misplaced",
-	Summary: "An annotation is among the labels, on a kind that does not have it, or in a template of the `spec`, so nothing reads it.",
-	Reads:   rule.ReadsValue,
-	Check:   warnForEachEntry(checkMisplaced),
+	Name:                   "annotation-misplaced",
+	Summary:                "An annotation is among the labels, on a kind that does not have it, or in a template of the `spec`, so nothing reads it.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  warnForEachEntry(checkMisplaced),
 }
 
 func checkMisplaced(in input, e entry) string {
@@ -181,11 +181,11 @@ func checkWithoutEffect(in input, e entry) string {
 
 // unknownValueRule checks boolean annotations. A few of them accept only "true", and are turned off by removing them.
 var unknownValueRule = rule.Rule[input]{
-	Name:    "annotation-value",
-	Summary: "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
-	Kinds:   slices.Concat(onKindsWithVolumes, onRebalance),
-	Reads:   rule.ReadsValue,
-	Check:   warnForEachEntry(checkValue),
+	Name:                   "annotation-value",
+	Summary:                "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
+	Kinds:                  slices.Concat(onKindsWithVolumes, onRebalance),
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  warnForEachEntry(checkValue),
 }
 
 func checkValue(in input, e entry) string {

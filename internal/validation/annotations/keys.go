@@ -45,7 +45,7 @@ func looksLikeSetting(key string) bool {
 		return false
 	}
 	return domain == strimziDomain || domain == "sluice" || domain == "sluice.io" || strings.HasSuffix(domain, "."+sluiceDomain) ||
-		len(words.Similar(domain, []string{sluiceDomain})) > 0
+		len(words.QuotedWithinOneTypo(domain, []string{sluiceDomain})) > 0
 }
 
 // mostSimilarSetting returns the setting that a key resembles most, or nil if it resembles none. Two names resemble each other

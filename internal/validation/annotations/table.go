@@ -170,7 +170,7 @@ func warnUnlessSluiceMovesReplicas(in input, _ string) string {
 	if policy.StrimziRunsCruiseControl() {
 		return noEffectIf(true, "Strimzi moves the replicas with Cruise Control: remove it, and use spec.cruiseControl.autoRebalance or a KafkaRebalance")
 	}
-	return noEffectIf(policy.Owner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+removeOrEnableRebalance)
+	return noEffectIf(policy.RebalanceOwner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+removeOrEnableRebalance)
 }
 
 // warnIfAutoRebalanceCannotRun warns if Sluice does not move the cluster's replicas, or if the mode "imbalance" is enabled in a
@@ -186,7 +186,7 @@ func warnIfAutoRebalanceCannotRun(in input, value string) string {
 
 // sluiceManagesTopicsOrReplicas reports whether Sluice manages the Kafka's topics or moves its replicas.
 func (in input) sluiceManagesTopicsOrReplicas() bool {
-	return in.kafka.TopicsHandedOver() || moves.PolicyOf(in.kafka).Owner() != moves.Strimzi
+	return in.kafka.TopicsHandedOver() || moves.PolicyOf(in.kafka).RebalanceOwner() != moves.Strimzi
 }
 
 func warnUnlessSluiceConnects(in input, _ string) string {

@@ -15,16 +15,16 @@ var authentication = rule.Rule[input]{
 	Check:   checkAuthentication,
 }
 
-var passwordFields = untyped.Variant{Needs: []string{"username", "passwordSecret"}, Ignores: []string{"certificateAndKey", "config", "sasl"}}
+var passwordFields = untyped.FieldRules{RequiredFields: []string{"username", "passwordSecret"}, FieldsWithoutEffect: []string{"certificateAndKey", "config", "sasl"}}
 
 // fieldsByAuthType lists, for each authentication type, the fields that Strimzi requires and the fields that it ignores
 // (AuthenticationUtils in Strimzi).
-var fieldsByAuthType = untyped.Variants{
-	"tls":           {Needs: []string{"certificateAndKey"}, Ignores: []string{"username", "passwordSecret", "config", "sasl"}},
+var fieldsByAuthType = untyped.FieldRulesByType{
+	"tls":           {RequiredFields: []string{"certificateAndKey"}, FieldsWithoutEffect: []string{"username", "passwordSecret", "config", "sasl"}},
 	"plain":         passwordFields,
 	"scram-sha-256": passwordFields,
 	"scram-sha-512": passwordFields,
-	"custom":        {Ignores: []string{"certificateAndKey", "username", "passwordSecret"}},
+	"custom":        {FieldsWithoutEffect: []string{"certificateAndKey", "username", "passwordSecret"}},
 }
 
 // connection is the part of a spec that says how to connect to one Kafka cluster. It has the fields bootstrapServers, tls and

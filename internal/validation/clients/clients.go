@@ -72,21 +72,21 @@ var rulesByKind = func() map[string][]rule.Rule[input] {
 
 // ValidateConnect returns the findings for a Connect cluster; old is nil on creation.
 func ValidateConnect(object, old *apiv1.KafkaConnect) rule.Result {
-	return rule.Changes(object, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
+	return rule.FindNewFaults(object, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
 		return append(check(apiv1.KindKafkaConnect, c.TypeMeta, &c.ObjectMeta, []byte(c.Spec.Written), rule.Related{}), volumes.CheckConnect(c)...)
 	})
 }
 
 // ValidateMirrorMaker2 returns the findings for a MirrorMaker 2 cluster; old is nil on creation.
 func ValidateMirrorMaker2(object, old *apiv1.KafkaMirrorMaker2) rule.Result {
-	return rule.Changes(object, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
+	return rule.FindNewFaults(object, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
 		return append(check(apiv1.KindKafkaMirrorMaker2, m.TypeMeta, &m.ObjectMeta, []byte(m.Spec.Written), rule.Related{}), volumes.CheckMirrorMaker2(m)...)
 	})
 }
 
 // Validate returns the findings for a connector or a bridge; old is nil on creation.
 func Validate(object, old *untyped.Object, related rule.Related) rule.Result {
-	return rule.Changes(object, old, old != nil, func(o, _ *untyped.Object) []rule.Finding {
+	return rule.FindNewFaults(object, old, old != nil, func(o, _ *untyped.Object) []rule.Finding {
 		return check(object.Kind, o.TypeMeta, &o.ObjectMeta, o.Spec.Raw, related)
 	})
 }
@@ -95,17 +95,17 @@ func Validate(object, old *untyped.Object, related rule.Related) rule.Result {
 // memory, logging, metrics and labels.
 // spec is the raw JSON of the resource's spec, which the Go types keep in Spec.Written.
 func check(kind string, t metav1.TypeMeta, meta *metav1.ObjectMeta, spec []byte, related rule.Related) []rule.Finding {
-	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), isOldAPI: untyped.IsOld(t), related: related}
+	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), isOldAPI: untyped.HasAPIVersionBeforeV1(t), related: related}
 	found := append(rule.Run(rulesByKind[kind], in), pause.Check(meta.Annotations)...)
 	if kind == apiv1.KindKafkaConnector {
 		return found
 	}
 	raw, buildSpec := &apiextensionsv1.JSON{Raw: spec}, in.spec.Get("build")
-	for _, c := range []compute.Container{compute.Read(in.spec.Path, raw), compute.Read(buildSpec.Path, buildSpec.JSON())} {
-		c.ZeroWorks = in.isOldAPI
+	for _, c := range []compute.Container{compute.DecodeContainer(in.spec.Path, raw), compute.DecodeContainer(buildSpec.Path, buildSpec.JSON())} {
+		c.OnlyWarnOnZeroCPUOrMemory = in.isOldAPI
 		found = append(found, compute.Check(c)...)
 	}
-	componentFindings := append(component.Check(component.Read(in.spec.Path, raw)), component.CheckLabels(meta)...)
+	componentFindings := append(component.Check(component.DecodeSpec(in.spec.Path, raw)), component.CheckLabels(meta)...)
 	if in.isOldAPI { // older versions of Strimzi had fewer of these checks
 		rule.OnlyWarn(componentFindings)
 	}

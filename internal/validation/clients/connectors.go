@@ -38,10 +38,10 @@ func (in input) connectors() []connectorSpec {
 }
 
 var connectorClass = rule.Rule[input]{
-	Name:    "connector-class",
-	Summary: "Connect rejects a connector without `class`.",
-	Kinds:   connectorKind,
-	Reads:   rule.ReadsSection,
+	Name:                   "connector-class",
+	Summary:                "Connect rejects a connector without `class`.",
+	Kinds:                  connectorKind,
+	ChecksPartialManifests: rule.ExceptPatches,
 	Check: func(in input) []rule.Finding {
 		if class := in.spec.Get("class"); in.spec.Exists() && class.IsEmpty() {
 			return []rule.Finding{class.Refuse("Connect rejects a connector without it: set it to the Java class of the connector")}
@@ -51,10 +51,10 @@ var connectorClass = rule.Rule[input]{
 }
 
 var connectorLabelMissing = rule.Rule[input]{
-	Name:    "connector-cluster-label-missing",
-	Summary: "Without the `strimzi.io/cluster` label, the connector is not created.",
-	Kinds:   connectorKind,
-	Reads:   rule.ReadsSection,
+	Name:                   "connector-cluster-label-missing",
+	Summary:                "Without the `strimzi.io/cluster` label, the connector is not created.",
+	Kinds:                  connectorKind,
+	ChecksPartialManifests: rule.ExceptPatches,
 	Check: func(in input) []rule.Finding {
 		if in.meta.Labels[apiv1.LabelCluster] != "" {
 			return nil

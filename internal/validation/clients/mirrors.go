@@ -21,7 +21,7 @@ var mirrorConnectors = []struct{ field, class string }{
 }
 
 func mirrorsOf(spec untyped.Value) []untyped.Value {
-	return spec.Get("mirrors").Items("source.alias")
+	return spec.Get("mirrors").ItemsIdentifiedBy("source.alias")
 }
 
 // sourceAlias returns the field that names the source of a mirror.
@@ -54,7 +54,7 @@ func mirrorConnections(spec untyped.Value) []connection {
 			usedAliases[sourceAlias(m).Text()] = true
 		}
 	}
-	for _, c := range spec.Get("clusters").Items("alias") {
+	for _, c := range spec.Get("clusters").ItemsIdentifiedBy("alias") {
 		alias := c.Get("alias").Text()
 		usedByWorkers := !spec.Has("target") && alias == targetAlias(spec).Text()
 		all = append(all, connection{Value: c, usedByWorkersOrBridge: usedByWorkers, usedByNothing: !usedByWorkers && !usedAliases[alias]})
@@ -96,7 +96,7 @@ func checkV1beta2Aliases(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	aliases := map[string]bool{}
-	for _, c := range spec.Get("clusters").Items("") {
+	for _, c := range spec.Get("clusters").ItemsIdentifiedBy("") {
 		alias := c.Get("alias")
 		if aliases[alias.Text()] {
 			found = append(found, alias.Warn("Strimzi rejects two clusters with one alias: rename or remove one"))
@@ -138,11 +138,11 @@ func checkMirrorTarget(alias, workersAlias untyped.Value, aliases map[string]boo
 }
 
 var mirrorPattern = rule.Rule[input]{
-	Name:    "mirror-pattern",
-	Summary: "Topic and group patterns must be comma-separated regular expressions. A single `*` is not a valid regular expression.",
-	Kinds:   mirrorMakerKind,
-	Reads:   rule.ReadsValue,
-	Check:   checkPatterns,
+	Name:                   "mirror-pattern",
+	Summary:                "Topic and group patterns must be comma-separated regular expressions. A single `*` is not a valid regular expression.",
+	Kinds:                  mirrorMakerKind,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkPatterns,
 }
 
 // maxPatternBytes limits the total length of the topic and group patterns that are parsed for one resource. The patterns beyond
@@ -165,7 +165,7 @@ func checkPatterns(in input) []rule.Finding {
 			for i := range parts {
 				parts[i] = strings.TrimSpace(parts[i])
 			}
-			if why := component.ExpressionFault(strings.Join(parts, "|")); why != "" {
+			if why := component.JavaRegexpProblem(strings.Join(parts, "|")); why != "" {
 				found = append(found, pattern.Warn("the connector fails with what is no regular expression ("+why+"): write one, such as .* for all"))
 			}
 		}

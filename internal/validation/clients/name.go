@@ -14,11 +14,11 @@ import (
 // nameIllegal checks metadata.name of a KafkaConnect, KafkaMirrorMaker2 or KafkaBridge. The rule's name calls these resources
 // clients, because they connect to Kafka.
 var nameIllegal = rule.Rule[input]{
-	Name:    "client-name",
-	Summary: "The resource name becomes part of a Service name, which is limited to 63 characters and cannot contain dots.",
-	Kinds:   kindsWithPods,
-	Reads:   rule.ReadsValue,
-	Check:   checkName,
+	Name:                   "client-name",
+	Summary:                "The resource name becomes part of a Service name, which is limited to 63 characters and cannot contain dots.",
+	Kinds:                  kindsWithPods,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkName,
 }
 
 // serviceSuffixes has, for each kind, the longest suffix that Strimzi appends to the resource's name to name a Service.

@@ -101,11 +101,11 @@ func mirrorClusterConfig(c connection) config {
 }
 
 var optionValue = rule.Rule[input]{
-	Name:    "client-option-value",
-	Summary: "A config value must be a string, a number or a boolean. A null value only causes a warning, because `kubectl apply` can drop it.",
-	Kinds:   allKinds,
-	Reads:   rule.ReadsValue,
-	Check:   checkOptionValues,
+	Name:                   "client-option-value",
+	Summary:                "A config value must be a string, a number or a boolean. A null value only causes a warning, because `kubectl apply` can drop it.",
+	Kinds:                  allKinds,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkOptionValues,
 }
 
 // checkOptionValues reports config values that are not a string, a number or a boolean, which Strimzi rejects

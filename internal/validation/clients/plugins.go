@@ -17,26 +17,26 @@ var connectBuild = rule.Rule[input]{
 	Check: checkBuild,
 }
 
-var urlArtifactFields = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
+var urlArtifactFields = untyped.FieldRules{RequiredNonEmptyFields: []string{"url"}, FieldsWithoutEffect: []string{"group", "artifact", "version", "repository"}}
 
 // fieldsByArtifactType lists, for each type of build artifact, the fields that Strimzi requires and the fields that it ignores
 // (KafkaConnectDockerfile in Strimzi).
-var fieldsByArtifactType = untyped.Variants{
+var fieldsByArtifactType = untyped.FieldRulesByType{
 	"jar": urlArtifactFields, "tgz": urlArtifactFields, "zip": urlArtifactFields, "other": urlArtifactFields,
-	"maven": {NeedsText: []string{"group", "artifact", "version"}, Ignores: []string{"url", "sha512sum"}},
+	"maven": {RequiredNonEmptyFields: []string{"group", "artifact", "version"}, FieldsWithoutEffect: []string{"url", "sha512sum"}},
 }
 
 // checkBuild checks the plugins and the output image in spec.build, as Strimzi does in KafkaConnectBuild.
 func checkBuild(in input) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}
-	for _, p := range in.spec.Get("build.plugins").Items("name") {
+	for _, p := range in.spec.Get("build.plugins").ItemsIdentifiedBy("name") {
 		name := p.Get("name")
 		if name.Exists() && names[name.Text()] {
 			found = append(found, name.Refuse("Strimzi rejects two plugins with one name: rename one, or merge their artifacts"))
 		}
 		names[name.Text()] = true
-		for _, a := range p.Get("artifacts").Items("") {
+		for _, a := range p.Get("artifacts").ItemsIdentifiedBy("") {
 			found = append(found, fieldsByArtifactType.Check(a)...)
 		}
 	}
@@ -64,7 +64,7 @@ var (
 func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	forEachDisallowed := func(field string, allowed []string, do func(option untyped.Value)) {
-		for _, option := range output.Get(field).Items("") {
+		for _, option := range output.Get(field).ItemsIdentifiedBy("") {
 			if name, _, _ := strings.Cut(option.Text(), "="); !slices.Contains(allowed, name) {
 				do(option)
 			}
@@ -93,9 +93,9 @@ var connectPlugin = rule.Rule[input]{
 	Name: "connect-plugin",
 	Summary: "Each artifact in `spec.plugins` becomes a volume, so a plugin name is limited to 47 characters and cannot contain `_`. For the same reason, an image " +
 		"cannot be listed twice.",
-	Kinds: connectKind,
-	Reads: rule.ReadsValue,
-	Check: checkPlugins,
+	Kinds:                  connectKind,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkPlugins,
 }
 
 // maxPluginNameLength is the longest name that a plugin can have. Strimzi names the plugin's volume plugin-<name>-<8-character
@@ -105,7 +105,7 @@ const maxPluginNameLength = 63 - len("plugin--") - 8
 func checkPlugins(in input) []rule.Finding {
 	var found []rule.Finding
 	imagesByPlugin := map[string]map[string]bool{}
-	for _, p := range in.spec.Get("plugins").Items("name") {
+	for _, p := range in.spec.Get("plugins").ItemsIdentifiedBy("name") {
 		name, list := p.Get("name"), p.Get("artifacts")
 		switch text := name.Text(); {
 		case !list.Exists(): // the schema check reports the missing list
@@ -127,7 +127,7 @@ func checkPlugins(in input) []rule.Finding {
 // same plugin name, and checkImages adds this list's images to it.
 func checkImages(list untyped.Value, seenImages map[string]bool) []rule.Finding {
 	var found []rule.Finding
-	for _, a := range list.Items("reference") {
+	for _, a := range list.ItemsIdentifiedBy("reference") {
 		image, policy := a.Get("reference"), a.Get("pullPolicy")
 		if image.Exists() && seenImages[image.Text()] {
 			found = append(found, image.Refuse("the plugin has this image already, and Kubernetes rejects two volumes with one name: remove one"))

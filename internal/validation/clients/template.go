@@ -20,7 +20,7 @@ var variableIgnored = rule.Rule[input]{
 func checkVariables(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, container := range []string{"connectContainer", "bridgeContainer", "initContainer", "buildContainer"} {
-		variables := in.spec.Get("template").Get(container).Get("env").Items("name")
+		variables := in.spec.Get("template").Get(container).Get("env").ItemsIdentifiedBy("name")
 		var strimziVars map[string]string
 		if len(variables) > 0 && (container == "connectContainer" || container == "bridgeContainer") {
 			strimziVars = in.variablesSetByStrimzi()

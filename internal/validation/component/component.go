@@ -22,8 +22,8 @@ type Spec struct {
 	Template      *apiextensionsv1.JSON `json:"template"`
 }
 
-// Read decodes a Spec from parent, the JSON object at path. parent may be nil.
-func Read(path *field.Path, parent *apiextensionsv1.JSON) Spec {
+// DecodeSpec decodes a Spec from parent, the JSON object at path. parent may be nil.
+func DecodeSpec(path *field.Path, parent *apiextensionsv1.JSON) Spec {
 	s := Decode[Spec](parent)
 	s.Path = path
 	return s

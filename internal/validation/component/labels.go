@@ -22,11 +22,11 @@ var labelReserved = rule.Rule[Spec]{
 	Summary: "Strimzi rejects labels that begin with `strimzi.io/`, except `strimzi.io/cluster`. In templates and listeners, it also rejects " +
 		"annotations with this prefix. For templates and listeners, Sluice warns instead of refusing, because their labels and annotations might never be " +
 		"used.",
-	Kinds:        []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge, apiv1.KindKafkaUser},
-	Clusters:     rule.OfStrimzi,
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkTemplate,
+	Kinds:                  []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge, apiv1.KindKafkaUser},
+	Clusters:               rule.RunByStrimzi,
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplate,
 }
 
 // anyValue is the Value of the findings about a reserved key. The key is wrong whatever its value is, so an update that changes
@@ -47,7 +47,7 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	for key := range object.GetLabels() {
 		if isReservedLabel(key) {
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), Element: key, Value: anyValue, Forbidden: true,
+				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), DedupKey: key, Value: anyValue, ShowAsForbiddenField: true,
 				Message: "Strimzi rejects labels that begin with " + reservedPrefix + ": remove it or, if it is meant as an annotation, move it there",
 			})
 		}
@@ -93,9 +93,9 @@ func checkTemplate(s Spec) []rule.Finding {
 	return found
 }
 
-// CheckMerged warns about the keys that begin with strimzi.io/ in the fields "labels" and "annotations" of parent. Use it for
+// CheckStrimziPrefixedKeys warns about the keys that begin with strimzi.io/ in the fields "labels" and "annotations" of parent. Use it for
 // places such as listeners, where Strimzi merges the user's keys with its own and rejects that prefix.
-func CheckMerged(path *field.Path, parent map[string]any) []rule.Finding {
+func CheckStrimziPrefixedKeys(path *field.Path, parent map[string]any) []rule.Finding {
 	return append(warnAboutReservedKeys(path, parent, "labels", hasReservedPrefix),
 		warnAboutReservedKeys(path, parent, "annotations", hasReservedPrefix)...)
 }
@@ -108,7 +108,7 @@ func warnAboutReservedKeys(path *field.Path, parent map[string]any, mapName stri
 		if isReserved(key) {
 			keyPath := path.Child(mapName).Key(key)
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Path: keyPath, Element: keyPath.String(), Value: anyValue,
+				Rule: ruleLabelReserved, Path: keyPath, DedupKey: keyPath.String(), Value: anyValue,
 				Message: "Strimzi rejects " + mapName + " that begin with " + reservedPrefix + " here: remove it",
 			})
 		}

@@ -15,10 +15,10 @@ var loggingMetricsIncomplete = rule.Rule[Spec]{
 	Name: "logging-metrics-incomplete",
 	Summary: "You must specify a ConfigMap name and key if `logging` has the type `external`, or if `metricsConfig` has the type `jmxPrometheusExporter`. " +
 		"An `allowList` needs at least one regular expression.",
-	Clusters:     rule.OfStrimzi,
-	Reads:        rule.ReadsSection,
-	StopsCluster: true,
-	Check:        checkLoggingAndMetrics,
+	Clusters:               rule.RunByStrimzi,
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkLoggingAndMetrics,
 }
 
 // loggingOrMetrics is the decoded form of a component's logging or metricsConfig, which share most of their fields.
@@ -41,7 +41,7 @@ type KeyReference struct {
 // Check refuses a reference without a name or a key. For the message, kind is the kind of the referenced object, and content
 // describes what the object contains.
 func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Finding {
-	f := rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String()}
+	f := rule.Finding{Severity: rule.Refuse, Path: path, DedupKey: path.String()}
 	switch {
 	case r.Name == "" && r.Key == "":
 		f.Message = fmt.Sprintf("set the name of the %s that contains %s, and the key within it", kind, content)
@@ -82,8 +82,8 @@ var sharedSyntaxErrors = []syntax.ErrorCode{
 // takes kilobytes of memory.
 const maxRegexpBytes = 8 << 10
 
-// ExpressionFault says why Java probably rejects a regular expression. The result is empty if no such error is found.
-func ExpressionFault(expression string) string {
+// JavaRegexpProblem says why Java probably rejects a regular expression. The result is empty if no such error is found.
+func JavaRegexpProblem(expression string) string {
 	if len(expression) > maxRegexpBytes {
 		return ""
 	}
@@ -97,7 +97,7 @@ func ExpressionFault(expression string) string {
 func checkAllowList(path *field.Path, list []string) []rule.Finding {
 	if list != nil && len(list) == 0 {
 		return []rule.Finding{{
-			Severity: rule.Refuse, Path: path, Element: path.String(), Value: "[]",
+			Severity: rule.Refuse, Path: path, DedupKey: path.String(), Value: "[]",
 			Message: "must not be empty: add a regular expression, or remove the list to get the default metrics",
 		}}
 	}
@@ -107,9 +107,9 @@ func checkAllowList(path *field.Path, list []string) []rule.Finding {
 		if parsedBytes += len(expression) + 1; parsedBytes > maxRegexpBytes {
 			break
 		}
-		if fault := ExpressionFault(expression); fault != "" {
+		if fault := JavaRegexpProblem(expression); fault != "" {
 			found = append(found, rule.Finding{
-				Path: path.Index(i), Element: path.String(), Value: expression,
+				Path: path.Index(i), DedupKey: path.String(), Value: expression,
 				Message: fmt.Sprintf("Strimzi rejects this invalid regular expression (%s): write a valid one, such as kafka_server.*", fault),
 			})
 		}

@@ -18,7 +18,7 @@ func CheckVolumes(pod untyped.Value, strimziVolumes []string, containers ...unty
 	for _, name := range strimziVolumes {
 		names[name] = true
 	}
-	for _, volume := range pod.Get("volumes").Items("") {
+	for _, volume := range pod.Get("volumes").ItemsIdentifiedBy("") {
 		name := volume.Get("name")
 		switch text := name.Text(); {
 		case len(text) < 2 || len(content.IsDNS1123Label(text)) > 0:
@@ -37,7 +37,7 @@ func CheckVolumes(pod untyped.Value, strimziVolumes []string, containers ...unty
 func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Finding {
 	var found []rule.Finding
 	paths := map[string]bool{}
-	for _, mount := range container.Get("volumeMounts").Items("name") {
+	for _, mount := range container.Get("volumeMounts").ItemsIdentifiedBy("name") {
 		mountPath := mount.Get("mountPath")
 		switch {
 		case !strings.HasPrefix(mountPath.Text(), "/mnt"):

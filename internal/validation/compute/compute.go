@@ -19,13 +19,13 @@ type Container struct {
 	Path       *field.Path           `json:"-"`
 	Resources  *apiextensionsv1.JSON `json:"resources"`
 	JVMOptions *apiv1.JVMOptions     `json:"jvmOptions"`
-	// ZeroWorks makes a CPU or memory amount of zero a warning instead of a refusal. Current Strimzi releases reject zero, but
+	// OnlyWarnOnZeroCPUOrMemory makes a CPU or memory amount of zero a warning instead of a refusal. Current Strimzi releases reject zero, but
 	// Kubernetes accepts it, so set this field if Sluice or an older Strimzi may run the container.
-	ZeroWorks bool `json:"-"`
+	OnlyWarnOnZeroCPUOrMemory bool `json:"-"`
 }
 
-// Read decodes a Container from parent, the JSON object at path. parent may be nil.
-func Read(path *field.Path, parent *apiextensionsv1.JSON) Container {
+// DecodeContainer decodes a Container from parent, the JSON object at path. parent may be nil.
+func DecodeContainer(path *field.Path, parent *apiextensionsv1.JSON) Container {
 	c := Container{Path: path}
 	if parent != nil {
 		_ = utiljson.Unmarshal(parent.Raw, &c) // the check against the CRD's schema reports malformed values

@@ -41,7 +41,7 @@ func TestInvalidResourcesAndHeapSizesAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := rule.NewResult(compute.Check(compute.Read(field.NewPath("spec"), &apiextensionsv1.JSON{Raw: raw}))).Errors()
+		got := rule.NewResult(compute.Check(compute.DecodeContainer(field.NewPath("spec"), &apiextensionsv1.JSON{Raw: raw}))).Errors()
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0].Error(), want)) {
 			t.Errorf("%s: got %v, want %q", written, got, want)
 		}

@@ -11,11 +11,11 @@ import (
 )
 
 var jvmHeap = rule.Rule[Container]{
-	Name:         "jvm-heap",
-	Summary:      "The JVM would not start with these heap settings. Write sizes such as `512m` or `2g`, and do not set `-Xms` higher than `-Xmx`.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: false, // the fault stops only the nodes with this heap size, so other pods may still be updated
-	Check:        checkHeap,
+	Name:                   "jvm-heap",
+	Summary:                "The JVM would not start with these heap settings. Write sizes such as `512m` or `2g`, and do not set `-Xms` higher than `-Xmx`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       false, // the fault stops only the nodes with this heap size, so other pods may still be updated
+	Check:                  checkHeap,
 }
 
 // javaSize matches the sizes that Java accepts: a decimal or hexadecimal number, and an optional unit (Arguments::atojulong in
@@ -49,7 +49,7 @@ func checkHeap(c Container) []rule.Finding {
 	for _, setting := range []struct{ option, value, fault string }{{"-Xms", o.Xms, initialFault}, {"-Xmx", o.Xmx, maximumFault}} {
 		if setting.fault != "" {
 			path := c.Path.Child("jvmOptions", setting.option)
-			found = append(found, rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: setting.value, Message: setting.fault})
+			found = append(found, rule.Finding{Severity: rule.Refuse, Path: path, DedupKey: path.String(), Value: setting.value, Message: setting.fault})
 		}
 	}
 	return found

@@ -16,9 +16,9 @@ var resourcesAmount = rule.Rule[Container]{
 	Name: "resources-amount",
 	Summary: "Kubernetes rejects a pod if a resource request exceeds its limit, or if a quantity is negative. Strimzi also rejects a quantity of " +
 		"zero for CPU and memory.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: false, // the fault blocks only this pool's pods, so other pods may still be updated
-	Check:        checkResources,
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       false, // the fault blocks only this pool's pods, so other pods may still be updated
+	Check:                  checkResources,
 }
 
 // quantityPattern matches the quantities that are worth parsing. It excludes very long numbers and large exponents, because
@@ -60,8 +60,8 @@ func (c Container) amounts() (requests, limits map[string]amount) {
 
 // Memory is a memory request or limit. Bytes is 0 if the amount is missing or invalid.
 type Memory struct {
-	Written string
-	Bytes   float64
+	OriginalText string
+	Bytes        float64
 }
 
 // Memory returns the memory request and the memory limit of a container.
@@ -87,7 +87,7 @@ func (c Container) checkAmounts(section string, amounts, limits map[string]amoun
 			f.Message = "must not be negative: set a positive amount, or remove it"
 		case q.IsZero() && (name == "cpu" || name == "memory"):
 			f.Message = "Strimzi rejects zero: set a positive amount, or remove it"
-			if c.ZeroWorks {
+			if c.OnlyWarnOnZeroCPUOrMemory {
 				f.Severity = rule.Warn
 			}
 		case hasLimit && q.Cmp(limit) > 0:
@@ -96,7 +96,7 @@ func (c Container) checkAmounts(section string, amounts, limits map[string]amoun
 			continue
 		}
 		f.Path = c.Path.Child("resources", section).Key(name)
-		f.Element = f.Path.String()
+		f.DedupKey = f.Path.String()
 		found = append(found, f)
 	}
 	return found

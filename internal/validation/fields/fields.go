@@ -46,8 +46,8 @@ type Schema struct {
 	Maximum  *float64 `json:"maximum"`
 }
 
-// OfSluice reports whether s, the schema of a whole resource, comes from Sluice's CRD instead of Strimzi's.
-func (s Schema) OfSluice() bool { return s.Properties["spec"].Open }
+// IsFromSluiceCRD reports whether s, the schema of a whole resource, comes from Sluice's CRD instead of Strimzi's.
+func (s Schema) IsFromSluiceCRD() bool { return s.Properties["spec"].Open }
 
 // field returns the schema of a field of an object. For a list, it returns the schema of that field in the list's items.
 func (s Schema) field(name string) (Schema, bool) {
@@ -91,17 +91,17 @@ func (u unknownField) String() string { return u.location.String() + "." + u.nam
 // misspelled field. For example, if an update renames a KafkaTopic's config to confg, the operator resets all of the topic's
 // configs.
 var rules = []rule.Rule[[]unknownField]{{
-	Name:           "field-unknown",
-	Summary:        "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",
-	Reads:          rule.ReadsValue,
-	AlwaysEnforced: "a misspelled field counts as removed, and a topic without its `config` loses its retention settings",
+	Name:                   "field-unknown",
+	Summary:                "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	AlwaysEnforcedBecause:  "a misspelled field counts as removed, and a topic without its `config` loses its retention settings",
 	Check: func(all []unknownField) []rule.Finding {
 		found := make([]rule.Finding, 0, len(all))
 		for _, u := range all {
 			severity, why := u.explain()
 			// The field must not be there, whatever its value is. The severity alone decides whether the request is refused.
 			found = append(found, rule.Finding{
-				Severity: severity, Forbidden: true, Path: u.path, Message: why,
+				Severity: severity, ShowAsForbiddenField: true, Path: u.path, Message: why,
 			})
 		}
 		return found
@@ -128,11 +128,11 @@ func Kinds() []string {
 // maxFindings is the number of findings after which the search stops. It limits the work for an object with very many mistakes.
 const maxFindings = 200
 
-// Check returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
+// FindUnknown returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
 //
 // served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value. If the installed CRD defines
 // a field that Sluice does not know, the field is accepted, because it comes from a newer version of Strimzi.
-func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding {
+func FindUnknown(object, old *unstructured.Unstructured, served Schema) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
 	}
@@ -161,7 +161,7 @@ func onlyNewFindings[T fmt.Stringer](found, oldFindings []T) []T {
 
 func findUnknownFields(o *unstructured.Unstructured, served Schema) []unknownField {
 	f := unknownFieldFinder{version: schemaVersion(o.GroupVersionKind().Version)}
-	if served.OfSluice() {
+	if served.IsFromSluiceCRD() {
 		f.sharedTypeFields = loadCRDTable().sharedTypeFields[o.GetKind()]
 	}
 	f.searchValue(nil, o.Object, &location{knownFields: loadCRDTable().fieldsByKind[o.GetKind()]}, served)

@@ -55,7 +55,7 @@ func TestMisspellingAnyFieldOfStrimzisCRDsIsRefused(t *testing.T) {
 	count := 0
 	for _, m := range all {
 		var refused []string
-		for _, f := range Check(&unstructured.Unstructured{Object: m.Object}, nil, Schema{}) {
+		for _, f := range FindUnknown(&unstructured.Unstructured{Object: m.Object}, nil, Schema{}) {
 			if f.Severity == rule.Refuse {
 				refused = append(refused, f.Message)
 			}
@@ -180,7 +180,7 @@ func TestUnknownFieldMessagesSuggestTheIntendedField(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := said(Check(parse(t, tc.object), nil, Schema{})); !slices.Equal(got, tc.want) {
+			if got := said(FindUnknown(parse(t, tc.object), nil, Schema{})); !slices.Equal(got, tc.want) {
 				t.Errorf("got  %s\nwant %s", strings.Join(got, "\n     "), strings.Join(tc.want, "\n     "))
 			}
 		})
@@ -211,7 +211,7 @@ func TestUpdateReportsOnlyNewUnknownFields(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := said(Check(parse(t, tc.object), parse(t, tc.old), Schema{})); len(got) != tc.want {
+			if got := said(FindUnknown(parse(t, tc.object), parse(t, tc.old), Schema{})); len(got) != tc.want {
 				t.Errorf("got %d, want %d: %q", len(got), tc.want, got)
 			}
 		})
@@ -244,7 +244,7 @@ func TestHugeAndDeeplyNestedObjectsAreCheckedInBoundedTime(t *testing.T) {
 				t.Fatal(err)
 			}
 			start := time.Now()
-			conforms, found, violations := Conforms("Kafka", v1, []byte(text)), Check(o, nil, Schema{}), Violations(o, nil, Schema{}, false)
+			conforms, found, violations := Conforms("Kafka", v1, []byte(text)), FindUnknown(o, nil, Schema{}), FindInvalidValues(o, nil, Schema{}, false)
 			// It takes less than a second, or some hundred times as long with the race detector on a busy machine.
 			if took := time.Since(start); took > 3*time.Minute {
 				t.Errorf("took %v", took)
@@ -261,7 +261,7 @@ func TestFieldUnknownToSluiceIsAcceptedIfTheInstalledCRDDefinesIt(t *testing.T) 
 	served := Schema{Properties: map[string]Schema{"spec": {Properties: map[string]Schema{"kafka": {Properties: map[string]Schema{
 		"listeners": {Items: &Schema{Properties: map[string]Schema{"names": {}}}},
 	}}}}}}
-	got := said(Check(parse(t, `{kind: Kafka, spec: {kafka: {listeners: [{names: [a], ports: 1}]}}}`), nil, served))
+	got := said(FindUnknown(parse(t, `{kind: Kafka, spec: {kafka: {listeners: [{names: [a], ports: 1}]}}}`), nil, served))
 	if want := []string{`spec.kafka.listeners[0].ports: unknown field "ports": did you mean "port"?`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -68,7 +68,7 @@ func (s *shape) describeExpectedValue() string {
 	case s.typeName == typeObject && s.required == nil:
 		return ", even if it is only {}"
 	case s.typeName == typeObject:
-		return ", with " + words.Named("the field", s.required, words.All)
+		return ", with " + words.NounWithNames("the field", s.required, words.All)
 	}
 	return ", with " + typeNames[s.typeName]
 }
@@ -77,7 +77,7 @@ func (s *shape) describeExpectedValue() string {
 // list comes from, such as "the cluster's CRD".
 func describeEnumMismatch(text string, allowed []string, source string) string {
 	all := fmt.Sprintf("%s allows only %s", source, words.OneOf(allowed))
-	if near, ok := words.Nearest(text, allowed); ok && len(allowed) > 1 {
+	if near, ok := words.NearestSpelling(text, allowed); ok && len(allowed) > 1 {
 		return fmt.Sprintf("%s: did you mean %q?", all, near)
 	}
 	return all

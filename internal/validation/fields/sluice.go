@@ -30,7 +30,7 @@ func isSluiceOnlyValue(pathWithoutIndexes string, f rule.Finding) bool {
 	case pathWithoutIndexes == "spec.cruiseControl.autoRebalance.mode":
 		return f.Value == apiv1.ModeImbalance
 	}
-	return strings.HasSuffix(pathWithoutIndexes, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
+	return strings.HasSuffix(pathWithoutIndexes, ".emptyDir.medium") && (f.Value == FormatValue("") || strings.HasPrefix(f.Value, "HugePages"))
 }
 
 // hasEnvSourceThatStrimziLacks reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.

@@ -43,7 +43,7 @@ func (u unknownField) explain() (rule.Severity, string) {
 		format   string
 		names    func() []string
 	}{
-		{rule.Refuse, didYouMean, func() []string { return words.Similar(u.name, u.candidates()) }},
+		{rule.Refuse, didYouMean, func() []string { return words.QuotedWithinOneTypo(u.name, u.candidates()) }},
 		{rule.Refuse, didYouMean, u.guessMapKey},
 		{rule.Warn, didYouMean, u.guessPrefixedName},
 		{misplacedSeverity, didYouMean, func() []string { return u.guessWrongIndentation(1) }},
@@ -138,7 +138,7 @@ func (u unknownField) guessRelatedNames() []string {
 			names = append(names, strconv.Quote(c))
 		}
 	}
-	if near, ok := words.Nearest(u.name, candidates); ok && len(names) == 0 {
+	if near, ok := words.NearestSpelling(u.name, candidates); ok && len(names) == 0 {
 		return []string{strconv.Quote(near)}
 	}
 	return names

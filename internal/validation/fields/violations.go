@@ -26,16 +26,16 @@ const (
 const onlyWarnsWithSluiceCRDs = " If the resource uses Sluice's CRDs, as in a cluster that Sluice runs, this is only a warning"
 
 var violationRules = []rule.Rule[[]violation]{
-	violationRule(ruleRequired, rule.ReadsValue, "Strimzi's CRD requires the field."+onlyWarnsWithSluiceCRDs+
+	violationRule(ruleRequired, rule.IncludingPatches, "Strimzi's CRD requires the field."+onlyWarnsWithSluiceCRDs+
 		", except for a node pool's `storage` and the `type` of its volumes."),
-	violationRule(ruleType, rule.ReadsValue, "Strimzi's CRD requires a value of another type."+onlyWarnsWithSluiceCRDs+"."),
-	violationRule(ruleInvalidValue, rule.ReadsValue, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
+	violationRule(ruleType, rule.IncludingPatches, "Strimzi's CRD requires a value of another type."+onlyWarnsWithSluiceCRDs+"."),
+	violationRule(ruleInvalidValue, rule.IncludingPatches, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
 		onlyWarnsWithSluiceCRDs+"."),
-	violationRule(ruleCombination, rule.ReadsObject, "Strimzi's CRD does not allow these fields together."+onlyWarnsWithSluiceCRDs+"."),
+	violationRule(ruleCombination, rule.NoPartialManifests, "Strimzi's CRD does not allow these fields together."+onlyWarnsWithSluiceCRDs+"."),
 }
 
-func violationRule(name string, reads rule.Reads, summary string) rule.Rule[[]violation] {
-	return rule.Rule[[]violation]{Name: name, Summary: summary, Reads: reads, Check: func(all []violation) []rule.Finding {
+func violationRule(name string, reads rule.PartialManifests, summary string) rule.Rule[[]violation] {
+	return rule.Rule[[]violation]{Name: name, Summary: summary, ChecksPartialManifests: reads, Check: func(all []violation) []rule.Finding {
 		var found []rule.Finding
 		for _, v := range all {
 			if v.Rule == name {
@@ -56,7 +56,7 @@ type violation struct {
 
 func (v violation) String() string { return v.Rule + " " + v.pathWithoutIndexes + " " + v.Value }
 
-// Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
+// FindInvalidValues returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
 // version already had the same violation; old is nil on creation. A finding has an empty value only if it is about a missing field.
 //
 // usesSluiceCRDs says that the object is meant for Sluice's more permissive CRDs. The values that only Sluice supports are then
@@ -65,12 +65,12 @@ func (v violation) String() string { return v.Rule + " " + v.pathWithoutIndexes 
 // served is the schema of the CRD that is installed in the Kubernetes cluster, or the zero value if that is unknown. If served
 // is known, it decides whose CRDs apply, and usesSluiceCRDs is ignored. The installed CRD may come from another version of
 // Strimzi, so everything that it allows is valid.
-func Violations(object, old *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []rule.Finding {
+func FindInvalidValues(object, old *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
 	}
 	if served.Properties != nil {
-		usesSluiceCRDs = served.OfSluice()
+		usesSluiceCRDs = served.IsFromSluiceCRD()
 	}
 	if usesSluiceCRDs {
 		served = Schema{} // Sluice's CRDs require almost nothing
@@ -136,7 +136,7 @@ func (c *checker) checkValue(at position, value any) {
 	}
 	if !at.hasType(value) {
 		if servedShape := (shape{typeName: at.served.Type}); !at.hasServedSchema() || !servedShape.hasType(value) {
-			c.add(ruleType, at, Written(value), WrongType(at.typeName, value))
+			c.add(ruleType, at, FormatValue(value), WrongType(at.typeName, value))
 		}
 		return
 	}
@@ -182,7 +182,7 @@ func (c *checker) checkWholeObject(at position, given map[string]any) {
 		if given[b.field] == nil {
 			c.addMissingField(at, given, b.field, b.message)
 		} else {
-			c.add(ruleCombination, at.child(b.field), Written(given[b.field]), b.message)
+			c.add(ruleCombination, at.child(b.field), FormatValue(given[b.field]), b.message)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func (s *shape) hasMisspellingOf(given map[string]any, names ...string) bool {
 			continue
 		}
 		absent := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok := given[name]; return ok })
-		if len(words.Similar(written, absent)) > 0 {
+		if len(words.QuotedWithinOneTypo(written, absent)) > 0 {
 			return true
 		}
 	}
@@ -235,7 +235,7 @@ func (p position) hasNewerField(given map[string]any) bool {
 
 func (c *checker) checkList(at position, items []any) {
 	if len(items) < at.minItems {
-		c.add(ruleInvalidValue, at, Written(items), "must have at least "+words.Count(at.minItems, "item"))
+		c.add(ruleInvalidValue, at, FormatValue(items), "must have at least "+words.Count(at.minItems, "item"))
 	}
 	var served Schema
 	if at.served.Items != nil {
@@ -248,7 +248,7 @@ func (c *checker) checkList(at position, items []any) {
 
 func (c *checker) checkString(at position, text string) {
 	if at.pattern != nil && !at.pattern.MatchString(text) && (!at.hasServedSchema() || at.served.Pattern == at.pattern.String()) {
-		c.add(ruleInvalidValue, at, Written(text), at.describePatternMismatch())
+		c.add(ruleInvalidValue, at, FormatValue(text), at.describePatternMismatch())
 	}
 	allowed, source := at.enum, "Strimzi "+loadCRDTable().strimziReleases[c.version]
 	if at.hasServedSchema() && allowed != nil {
@@ -258,7 +258,7 @@ func (c *checker) checkString(at position, text string) {
 		}
 	}
 	if allowed != nil && !slices.Contains(allowed, text) {
-		c.add(ruleInvalidValue, at, Written(text), describeEnumMismatch(text, allowed, source))
+		c.add(ruleInvalidValue, at, FormatValue(text), describeEnumMismatch(text, allowed, source))
 	}
 }
 
@@ -269,12 +269,12 @@ func (c *checker) checkNumber(at position, value any) {
 		bounds = &shape{minimum: at.served.Minimum, maximum: at.served.Maximum}
 	}
 	if !bounds.inRange(n) {
-		c.add(ruleInvalidValue, at, Written(value), bounds.describeAllowedRange())
+		c.add(ruleInvalidValue, at, FormatValue(value), bounds.describeAllowedRange())
 	}
 }
 
-// Written returns a value as a finding shows it. It is never empty.
-func Written(value any) string {
+// FormatValue returns a value as a finding shows it. It is never empty.
+func FormatValue(value any) string {
 	if text, ok := value.(string); ok && text != "" {
 		return text
 	}

@@ -108,16 +108,16 @@ func TestViolationsOfStrimzisCRDsAreReported(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := parse(t, tc.object)
-			found := Violations(o, nil, Schema{}, false)
+			found := FindInvalidValues(o, nil, Schema{}, false)
 			if got := strings.Join(said(found), "\n"); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 			for _, f := range found {
-				if (f.Value == "") != (f.Rule == ruleRequired) || f.Forbidden {
+				if (f.Value == "") != (f.Rule == ruleRequired) || f.ShowAsForbiddenField {
 					t.Errorf("only what is missing has no value: %+v", f)
 				}
 			}
-			got, inSluice := accepts, said(Violations(o, nil, Schema{}, true))
+			got, inSluice := accepts, said(FindInvalidValues(o, nil, Schema{}, true))
 			if len(inSluice) > 0 {
 				got = map[bool]string{true: warns, false: refuses}[strings.HasPrefix(inSluice[0], "warn ")]
 			}
@@ -249,7 +249,7 @@ func TestUpdateReportsOnlyTheCRDSchemaViolationsThatItIntroduces(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if got := said(Violations(parse(t, tc.object), parse(t, tc.old), Schema{}, false)); len(got) != tc.want {
+			if got := said(FindInvalidValues(parse(t, tc.object), parse(t, tc.old), Schema{}, false)); len(got) != tc.want {
 				t.Errorf("got %d, want %d: %q", len(got), tc.want, got)
 			}
 		})
@@ -277,7 +277,7 @@ func TestCRDSchemaFromTheAPIServerOverridesTheBuiltInSchema(t *testing.T) {
 			if err := json.Unmarshal([]byte(tc.served), &served); err != nil {
 				t.Fatal(err)
 			}
-			if got := strings.Join(said(Violations(parse(t, tc.object), nil, served, false)), "\n"); got != tc.want {
+			if got := strings.Join(said(FindInvalidValues(parse(t, tc.object), nil, served, false)), "\n"); got != tc.want {
 				t.Errorf("got  %s\nwant %s", got, tc.want)
 			}
 		})

@@ -16,10 +16,10 @@ import (
 // listenerSharedAddressRule only warns, because a shared address works behind a proxy that rewrites Kafka's metadata, and in a
 // cluster with one broker.
 var listenerSharedAddressRule = rule.Rule[input]{
-	Name:    "kafka-listener-shared-address",
-	Summary: "Two brokers would advertise the same host and port, so clients could reach only one of them.",
-	Reads:   rule.ReadsSection,
-	Check:   checkListenerSharedAddress,
+	Name:                   "kafka-listener-shared-address",
+	Summary:                "Two brokers would advertise the same host and port, so clients could reach only one of them.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkListenerSharedAddress,
 }
 
 // These limits bound the time and memory of the check.
@@ -60,7 +60,7 @@ func checkListenerSharedAddress(in input) []rule.Finding {
 				continue
 			}
 			found = append(found, rule.Finding{
-				Path: l.path.Child("configuration"), Element: l.Name, Value: address,
+				Path: l.path.Child("configuration"), DedupKey: l.Name, Value: address,
 				Message: fmt.Sprintf("brokers %d and %d would both advertise this address, where clients can reach only one of them: "+
 					"use {nodeId} in advertisedHostTemplate or advertisedPortTemplate, or give each entry in brokers its own address", other, id),
 			})
@@ -94,7 +94,7 @@ func (in input) brokerIDsToCompare(c brokerconfig.ListenerConfiguration) []int32
 // configuredAddress returns the host and port that a broker advertises on a listener. It returns an empty string if Kubernetes
 // assigns the host or the port.
 func configuredAddress(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, id int32) string {
-	brokerSettings, err := c.Of(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
+	brokerSettings, err := c.ForBroker(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
 	port := l.Port
 	if l.Type == apiv1.ListenerNodePort {
 		port = int64(brokerSettings.NodePort)

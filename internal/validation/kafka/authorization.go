@@ -16,13 +16,13 @@ import (
 func authorizationPath() *field.Path { return field.NewPath("spec", "kafka", "authorization") }
 
 var authorizationCertificatesRule = rule.Rule[input]{
-	Name:           "kafka-authorization",
-	Summary:        "Authorization in clusters that Sluice runs needs cert-manager, because nodes identify each other by certificates.",
-	Clusters:       rule.OfSluice,
-	Needs:          rule.NeedsState,
-	StopsCluster:   true,
-	AlwaysEnforced: "clients would not be restricted",
-	Check:          checkAuthorization,
+	Name:                  "kafka-authorization",
+	Summary:               "Authorization in clusters that Sluice runs needs cert-manager, because nodes identify each other by certificates.",
+	Clusters:              rule.RunBySluice,
+	Needs:                 rule.NeedsLiveClusterState,
+	BlocksPodUpdates:      true,
+	AlwaysEnforcedBecause: "clients would not be restricted",
+	Check:                 checkAuthorization,
 }
 
 // checkAuthorization refuses simple authorization in a cluster that Sluice runs (HandedOver) if the nodes would have no
@@ -37,7 +37,7 @@ func checkAuthorization(in input) []rule.Finding {
 		f.Severity = rule.Refuse
 		// For example: "needs certificates, but cert-manager is not installed: install it, or remove
 		// spec.kafka.authorization".
-		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificates)
+		f.Message = fmt.Sprintf("needs certificates, but %s, or remove spec.kafka.authorization", in.opts.NoCertificatesReasonAndFix)
 	case in.kafka.Annotations[apiv1.AnnotationEncryption] == "false":
 		// Without encryption the nodes have no certificates, which authorization needs. Setting this annotation would therefore
 		// open a running cluster to all clients.
@@ -54,15 +54,15 @@ var superUserRule = rule.Rule[input]{
 	Name: "kafka-super-user",
 	Summary: "`superUsers` contains a name that would never match a user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
 		"user with a password by the plain username. Names that contain `;` are refused.",
-	StopsCluster:   false, // the nodes still run, because Sluice leaves an invalid name out of super.users
-	AlwaysEnforced: "one name with a `;` can stand for several super users",
-	Check:          checkSuperUser,
+	BlocksPodUpdates:      false, // the nodes still run, because Sluice leaves an invalid name out of super.users
+	AlwaysEnforcedBecause: "one name with a `;` can stand for several super users",
+	Check:                 checkSuperUser,
 }
 
 func checkSuperUser(in input) []rule.Finding {
 	var found []rule.Finding
 	for i, name := range brokerconfig.AuthorizationOf(in.kafka).SuperUsers {
-		f := rule.Finding{Path: authorizationPath().Child("superUsers").Index(i), Element: name, Value: name}
+		f := rule.Finding{Path: authorizationPath().Child("superUsers").Index(i), DedupKey: name, Value: name}
 		rest, prefixed := strings.CutPrefix(name, "User:")
 		switch {
 		case strings.ContainsFunc(name, func(r rune) bool { return r == ';' || unicode.IsControl(r) }):
@@ -114,7 +114,7 @@ func checkListenerAnonymous(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !isSet(l.Authentication) {
 			found = append(found, rule.Finding{
-				Path: listenersPath().Index(i), Element: l.Name, Value: fieldIsSet,
+				Path: listenersPath().Index(i), DedupKey: l.Name, Value: fieldIsSet,
 				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + brokerconfig.Anonymous,
 			})
 		}

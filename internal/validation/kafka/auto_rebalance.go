@@ -21,11 +21,11 @@ func autoRebalances(k *apiv1.Kafka) []apiv1.AutoRebalance {
 }
 
 var autoRebalanceModeRule = rule.Rule[input]{
-	Name:         "kafka-auto-rebalance-mode",
-	Summary:      "An auto-rebalance mode is unknown or listed twice.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkAutoRebalanceMode,
+	Name:                   "kafka-auto-rebalance-mode",
+	Summary:                "An auto-rebalance mode is unknown or listed twice.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkAutoRebalanceMode,
 }
 
 func checkAutoRebalanceMode(in input) []rule.Finding {
@@ -40,7 +40,7 @@ func checkAutoRebalanceMode(in input) []rule.Finding {
 		case a.Mode == "":
 		case dup:
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: path, Element: a.Mode, Value: a.Mode,
+				Severity: rule.Refuse, Path: path, DedupKey: a.Mode, Value: a.Mode,
 				Message: fmt.Sprintf("%s has this mode too: keep one of them", autoRebalancePath().Index(first)),
 			})
 		default:
@@ -66,7 +66,7 @@ func checkAutoRebalanceTemplateMissing(in input) []rule.Finding {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Path: autoRebalancePath().Index(i).Child("template", "name"), Element: a.Mode, Value: a.Template.Name,
+			Path: autoRebalancePath().Index(i).Child("template", "name"), DedupKey: a.Mode, Value: a.Template.Name,
 			Message: fmt.Sprintf("there is no KafkaRebalance %s with the annotation %s: \"true\" in this namespace: nothing is rebalanced until there is one",
 				words.Quote(a.Template.Name), apiv1.AnnotationRebalanceTemplate),
 		})
@@ -75,11 +75,11 @@ func checkAutoRebalanceTemplateMissing(in input) []rule.Finding {
 }
 
 var autoRebalanceAnnotationRule = rule.Rule[input]{
-	Name:         "kafka-auto-rebalance-annotation",
-	Summary:      "`sluice.dev/auto-rebalance` must be a list of auto-rebalance modes, or `none`.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkAutoRebalanceAnnotation,
+	Name:                   "kafka-auto-rebalance-annotation",
+	Summary:                "`sluice.dev/auto-rebalance` must be a list of auto-rebalance modes, or `none`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkAutoRebalanceAnnotation,
 }
 
 func checkAutoRebalanceAnnotation(in input) []rule.Finding {
@@ -88,5 +88,5 @@ func checkAutoRebalanceAnnotation(in input) []rule.Finding {
 		return nil
 	}
 	const name = apiv1.AnnotationAutoRebalance
-	return []rule.Finding{{Severity: rule.Refuse, Path: rule.AnnotationPath(name), Element: name, Value: in.kafka.Annotations[name], Message: err.Error()}}
+	return []rule.Finding{{Severity: rule.Refuse, Path: rule.AnnotationPath(name), DedupKey: name, Value: in.kafka.Annotations[name], Message: err.Error()}}
 }

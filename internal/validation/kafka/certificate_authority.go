@@ -34,11 +34,11 @@ func decodeCertificateAuthority(j *apiextensionsv1.JSON) certificateAuthority {
 }
 
 var certificateRenewalRule = rule.Rule[input]{
-	Name:         "kafka-certificate-renewal",
-	Summary:      "`renewalDays` must be less than `validityDays`, or certificates would be renewed continuously.",
-	Reads:        rule.ReadsSection,
-	StopsCluster: false, // with this fault, certificates are renewed after two thirds of their validity instead
-	Check:        checkCertificateRenewal,
+	Name:                   "kafka-certificate-renewal",
+	Summary:                "`renewalDays` must be less than `validityDays`, or certificates would be renewed continuously.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       false, // with this fault, certificates are renewed after two thirds of their validity instead
+	Check:                  checkCertificateRenewal,
 }
 
 func checkCertificateRenewal(in input) []rule.Finding {
@@ -53,7 +53,7 @@ func checkCertificateRenewal(in input) []rule.Finding {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: field.NewPath("spec", section.name, "renewalDays"), Element: section.name,
+			Severity: rule.Refuse, Path: field.NewPath("spec", section.name, "renewalDays"), DedupKey: section.name,
 			Value:   strconv.FormatInt(renewal, 10),
 			Message: fmt.Sprintf("must be less than validityDays, which is %d: certificates are renewed this many days before they expire", validity),
 		})
@@ -65,7 +65,7 @@ var userProvidedCARule = rule.Rule[input]{
 	Name: "kafka-own-ca",
 	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../certificates.md#your-own-ca) yourself. You do not " +
 		"need this setting to use cert-manager.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkUserProvidedCA,
 }
 
@@ -82,7 +82,7 @@ func checkUserProvidedCA(in input) []rule.Finding {
 	} {
 		if in.kafka.HandedOver() && isFalse(decodeCertificateAuthority(section.ca).GenerateCertificateAuthority) {
 			found = append(found, rule.Finding{
-				Path: field.NewPath("spec", section.name, "generateCertificateAuthority"), Element: section.name, Value: "false",
+				Path: field.NewPath("spec", section.name, "generateCertificateAuthority"), DedupKey: section.name, Value: "false",
 				Message: fmt.Sprintf("a new cluster waits until your CA is in %s, with the labels %s=%s and %s=%s%s",
 					fmt.Sprintf(section.secrets, in.kafka.Name), apiv1.LabelKind, apiv1.KindKafka, apiv1.LabelCluster,
 					in.kafka.Name, section.advice),
@@ -93,11 +93,11 @@ func checkUserProvidedCA(in input) []rule.Finding {
 }
 
 var issuerRule = rule.Rule[input]{
-	Name:         "kafka-issuer",
-	Summary:      "The cert-manager issuer reference is incomplete or malformed.",
-	Clusters:     rule.OfSluice,
-	StopsCluster: true,
-	Check:        checkIssuer,
+	Name:             "kafka-issuer",
+	Summary:          "The cert-manager issuer reference is incomplete or malformed.",
+	Clusters:         rule.RunBySluice,
+	BlocksPodUpdates: true,
+	Check:            checkIssuer,
 }
 
 func checkIssuer(in input) []rule.Finding {
@@ -109,7 +109,7 @@ func checkIssuer(in input) []rule.Finding {
 	if !ok {
 		return nil
 	}
-	f := rule.Finding{Severity: rule.Refuse, Path: field.NewPath(invalid.Field), Element: invalid.Field, Message: invalid.Detail}
+	f := rule.Finding{Severity: rule.Refuse, Path: field.NewPath(invalid.Field), DedupKey: invalid.Field, Message: invalid.Detail}
 	if value, ok := invalid.BadValue.(string); ok && invalid.Type != field.ErrorTypeRequired {
 		f.Value = cmp.Or(value, `""`)
 	}

@@ -32,7 +32,7 @@ func checkComponents(in input) []rule.Finding {
 		eachListener(checkListenerLabels)(in),
 		checkOtherComponents(k.Spec),
 	)
-	if StrimziRejects(k) == rule.Warn {
+	if SeverityOfStrimziOnlyFault(k) == rule.Warn {
 		rule.OnlyWarn(strimziFindings)
 	}
 	return append(found, strimziFindings...)
@@ -61,7 +61,7 @@ func checkListenerLabels(l listener) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, a := range l.addressEntries() {
-		found = append(found, component.CheckMerged(a.path, a.fields)...)
+		found = append(found, component.CheckStrimziPrefixedKeys(a.path, a.fields)...)
 	}
 	return found
 }
@@ -71,7 +71,7 @@ func checkOtherComponents(spec apiv1.KafkaSpec) []rule.Finding {
 	check := func(part *apiextensionsv1.JSON, names ...string) {
 		if part != nil {
 			path := field.NewPath("spec", names...)
-			found = slices.Concat(found, compute.Check(compute.Read(path, part)), component.Check(component.Read(path, part)))
+			found = slices.Concat(found, compute.Check(compute.DecodeContainer(path, part)), component.Check(component.DecodeSpec(path, part)))
 		}
 	}
 	if e := spec.EntityOperator; e != nil {

@@ -33,13 +33,13 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 func userConfigsOf(kafka *apiv1.Kafka) []userConfig {
 	config := kafka.Spec.Kafka.Config
 	list := make([]userConfig, 0, len(config))
-	reserved := brokerconfig.OwnedIn(kafka)
+	reserved := brokerconfig.ReservedConfigsOf(kafka)
 	for _, key := range kafkaoption.Keys(config) {
-		if reserved.Prefix(key) != "" {
+		if reserved.MatchingPrefix(key) != "" {
 			continue
 		}
-		o := userConfig{key: key, name: brokerconfig.OptionName(key)}
-		if _, option, ok := configdef.OfListener(o.name); ok {
+		o := userConfig{key: key, name: brokerconfig.TrimConfigName(key)}
+		if _, option, ok := configdef.SplitListenerConfigName(o.name); ok {
 			o.name, o.isPerListener = option, true
 		}
 		list = append(list, o)
@@ -56,11 +56,11 @@ type userConfig struct {
 }
 
 var optionValueRule = rule.Rule[input]{
-	Name:         "kafka-option-value",
-	Summary:      "A broker config has an invalid value that would prevent the brokers from starting. Config provider placeholders are not checked.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkOptionValue,
+	Name:                   "kafka-option-value",
+	Summary:                "A broker config has an invalid value that would prevent the brokers from starting. Config provider placeholders are not checked.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkOptionValue,
 }
 
 func checkOptionValue(in input) []rule.Finding {
@@ -73,7 +73,7 @@ func checkOptionValue(in input) []rule.Finding {
 		}
 		if err != nil {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: ConfigPath(o.key), Element: o.key, Value: kafkaoption.Text(config[o.key]), Message: err.Error(),
+				Severity: rule.Refuse, Path: ConfigPath(o.key), DedupKey: o.key, Value: kafkaoption.Text(config[o.key]), Message: err.Error(),
 			})
 		}
 	}
@@ -92,17 +92,17 @@ var tieredStoragePrefixes = map[string]string{
 }
 
 var optionUnknownRule = rule.Rule[input]{
-	Name:    "kafka-option-unknown",
-	Summary: "Kafka has no broker config with this name.",
-	Reads:   rule.ReadsValue,
-	Check:   checkOptionUnknown,
+	Name:                   "kafka-option-unknown",
+	Summary:                "Kafka has no broker config with this name.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkOptionUnknown,
 }
 
 func checkOptionUnknown(in input) []rule.Finding {
 	config := in.kafka.Spec.Kafka.Config
 	var unknown []userConfig
 	for _, o := range in.userConfigs {
-		if !o.isPerListener && in.versions.Unknown(kafkaoption.BrokerOptions, o.name) {
+		if !o.isPerListener && in.versions.LacksConfig(kafkaoption.BrokerOptions, o.name) {
 			unknown = append(unknown, o)
 		}
 	}
@@ -110,7 +110,7 @@ func checkOptionUnknown(in input) []rule.Finding {
 		return nil
 	}
 	prefixes := allPluginPrefixes(config)
-	mayHaveOtherConfigs := in.versions.Open || hasPlugins(in.kafka)
+	mayHaveOtherConfigs := in.versions.MayBeUnknownVersion || hasPlugins(in.kafka)
 	var found []rule.Finding
 	suggestionAttempts := 0
 	for _, o := range unknown {
@@ -118,14 +118,14 @@ func checkOptionUnknown(in input) []rule.Finding {
 			continue
 		}
 		fix := ""
-		if suggestionAttempts++; suggestionAttempts <= kafkaoption.MaxFixes {
-			fix = kafkaoption.Fix(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, o.name)
+		if suggestionAttempts++; suggestionAttempts <= kafkaoption.MaxSuggestions {
+			fix = kafkaoption.AdviceForUnknownName(kafkaoption.BrokerOptions, kafkaoption.TopicOptions, o.name)
 		}
 		if mayHaveOtherConfigs && fix == "" {
 			continue // probably not a typo: a plugin, or a Kafka version that Sluice does not know, may have this config
 		}
 		found = append(found, rule.Finding{
-			Path: ConfigPath(o.key), Element: o.key, Value: kafkaoption.Text(config[o.key]),
+			Path: ConfigPath(o.key), DedupKey: o.key, Value: kafkaoption.Text(config[o.key]),
 			Message: in.versions.ExplainUnknown(kafkaoption.BrokerOptions, o.name, fix),
 		})
 	}
@@ -158,7 +158,7 @@ func hasPlugins(k *apiv1.Kafka) bool {
 		return true
 	}
 	for key, v := range k.Spec.Kafka.Config {
-		option, ok := configdef.Broker(configdef.Latest(), brokerconfig.OptionName(key))
+		option, ok := configdef.Broker(configdef.Latest(), brokerconfig.TrimConfigName(key))
 		if !ok {
 			continue
 		}

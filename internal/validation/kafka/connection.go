@@ -42,7 +42,7 @@ var adminCredentialsRule = rule.Rule[input]{
 	Name: "kafka-topics-credentials",
 	Summary: "Sluice is configured to move replicas or manage topics, but [has no credentials](../../guides/credentials.md#beside-strimzi) for the " +
 		"cluster.",
-	Clusters: rule.OfStrimzi,
+	Clusters: rule.RunByStrimzi,
 	Check:    checkAdminCredentials,
 }
 
@@ -71,5 +71,5 @@ func (in input) warnAboutConnection(annotations []string, shouldReport func(admi
 	}
 	// On an update, a finding is dropped if the old Kafka has a finding with the same Element and Value. Element therefore
 	// lists all the annotations, so that adding another one causes the warning again.
-	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), Element: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}
+	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), DedupKey: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}
 }

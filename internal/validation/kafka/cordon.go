@@ -22,7 +22,7 @@ func cordonPath() *field.Path {
 // cordonedBrokers returns the broker IDs in the annotation. It returns none if the annotation is invalid, or if Sluice does not
 // run the cluster (HandedOver is false).
 func (in input) cordonedBrokers() nodepool.IDs {
-	ids, err := nodepool.ParseCordon(in.kafka.Annotations[apiv1.AnnotationCordon])
+	ids, err := nodepool.ParseBrokerList(in.kafka.Annotations[apiv1.AnnotationCordon])
 	if err != nil || !in.kafka.HandedOver() {
 		return nodepool.IDs{}
 	}
@@ -30,16 +30,16 @@ func (in input) cordonedBrokers() nodepool.IDs {
 }
 
 var cordonUnreadableRule = rule.Rule[input]{
-	Name:         "kafka-cordon-unreadable",
-	Summary:      "`sluice.dev/cordon` must be a list of broker IDs.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkCordonUnreadable,
+	Name:                   "kafka-cordon-unreadable",
+	Summary:                "`sluice.dev/cordon` must be a list of broker IDs.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkCordonUnreadable,
 }
 
 func checkCordonUnreadable(in input) []rule.Finding {
 	text := in.kafka.Annotations[apiv1.AnnotationCordon]
-	_, err := nodepool.ParseCordon(text)
+	_, err := nodepool.ParseBrokerList(text)
 	if err == nil {
 		return nil
 	}
@@ -52,8 +52,8 @@ func checkCordonUnreadable(in input) []rule.Finding {
 var cordonUnknownBrokerRule = rule.Rule[input]{
 	Name:     "kafka-cordon-unknown-broker",
 	Summary:  "`sluice.dev/cordon` lists a broker that does not exist.",
-	Clusters: rule.OfSluice,
-	Needs:    rule.NeedsState,
+	Clusters: rule.RunBySluice,
+	Needs:    rule.NeedsLiveClusterState,
 	Check:    checkCordonUnknownBroker,
 }
 
@@ -64,28 +64,28 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 	}
 	// maxUnknownIDs limits how many unknown IDs are collected for the message, because a range of IDs can be huge.
 	const maxUnknownIDs = 6
-	unknown := in.cordonedBrokers().Without(known, maxUnknownIDs)
+	unknown := in.cordonedBrokers().FirstNotIn(known, maxUnknownIDs)
 	if len(unknown) == 0 {
 		return nil
 	}
 	return []rule.Finding{{
 		Path: cordonPath(), Value: in.kafka.Annotations[apiv1.AnnotationCordon],
-		Message: fmt.Sprintf("there is no %s: correct the list", words.Brokers(unknown, words.Few)),
+		Message: fmt.Sprintf("there is no %s: correct the list", words.Brokers(unknown, words.DefaultListLimit)),
 	}}
 }
 
 var cordonTooManyRule = rule.Rule[input]{
 	Name:     "kafka-cordon-too-many",
 	Summary:  "So many brokers would be cordoned that Kafka could not create topics with the replication factor that is in use.",
-	Clusters: rule.OfSluice,
-	Needs:    rule.NeedsState,
+	Clusters: rule.RunBySluice,
+	Needs:    rule.NeedsLiveClusterState,
 	Check:    checkCordonTooMany,
 }
 
 // checkCordonTooMany warns if too few brokers remain uncordoned. Kafka places each replica of a new partition on a different
 // uncordoned broker.
 func checkCordonTooMany(in input) []rule.Finding {
-	observed, ids := in.related.Observed, in.cordonedBrokers()
+	observed, ids := in.related.SluiceClusterFacts, in.cordonedBrokers()
 	if observed == nil || observed.HighestFactor == nil || ids.Empty() {
 		return nil
 	}
@@ -126,7 +126,7 @@ func checkCordonWithoutEffect(in input) []rule.Finding {
 	if _, err := version.ParseGeneric(kafkaVersion); err != nil || brokerconfig.CanCordon(kafkaVersion) {
 		return nil
 	}
-	f.Element = kafkaVersion
+	f.DedupKey = kafkaVersion
 	f.Message = fmt.Sprintf("no effect before an upgrade: Kafka %s cannot cordon brokers, which needs 4.3 or later", kafkaVersion)
 	return []rule.Finding{f}
 }

@@ -21,10 +21,10 @@ func (in input) cruiseControlURL() string {
 }
 
 var cruiseControlURLRule = rule.Rule[input]{
-	Name:         "kafka-cruise-control-url",
-	Summary:      "`sluice.dev/cruise-control-url` must be the URL of a Service in the Kafka's namespace.",
-	StopsCluster: true,
-	Check:        checkCruiseControlURL,
+	Name:             "kafka-cruise-control-url",
+	Summary:          "`sluice.dev/cruise-control-url` must be the URL of a Service in the Kafka's namespace.",
+	BlocksPodUpdates: true,
+	Check:            checkCruiseControlURL,
 }
 
 func checkCruiseControlURL(in input) []rule.Finding {
@@ -37,17 +37,17 @@ func checkCruiseControlURL(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), Element: text, Value: redactedValue,
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), DedupKey: text, Value: redactedValue,
 		Message: err.Error(),
 	}}
 }
 
 var cruiseControlSecretRule = rule.Rule[input]{
-	Name:         "kafka-cruise-control-secret",
-	Summary:      "`sluice.dev/cruise-control-credentials` must be the name of a Secret.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkCruiseControlSecret,
+	Name:                   "kafka-cruise-control-secret",
+	Summary:                "`sluice.dev/cruise-control-credentials` must be the name of a Secret.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkCruiseControlSecret,
 }
 
 func checkCruiseControlSecret(in input) []rule.Finding {
@@ -56,16 +56,16 @@ func checkCruiseControlSecret(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlCredentials), Element: name, Value: redactedValue,
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlCredentials), DedupKey: name, Value: redactedValue,
 		Message: "must be the name of a Secret in the Kafka's namespace, such as cruise-control-login",
 	}}
 }
 
 var cruiseControlConflictRule = rule.Rule[input]{
-	Name:         "kafka-cruise-control-conflict",
-	Summary:      "Two annotations conflict: one says that Cruise Control moves the replicas, and the other says that Sluice does.",
-	StopsCluster: true,
-	Check:        checkCruiseControlConflict,
+	Name:             "kafka-cruise-control-conflict",
+	Summary:          "Two annotations conflict: one says that Cruise Control moves the replicas, and the other says that Sluice does.",
+	BlocksPodUpdates: true,
+	Check:            checkCruiseControlConflict,
 }
 
 func checkCruiseControlConflict(in input) []rule.Finding {
@@ -79,7 +79,7 @@ func checkCruiseControlConflict(in input) []rule.Finding {
 	} {
 		if in.kafka.Annotations[conflicting.name] == conflicting.value {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: rule.AnnotationPath(conflicting.name), Element: conflicting.name, Value: conflicting.value,
+				Severity: rule.Refuse, Path: rule.AnnotationPath(conflicting.name), DedupKey: conflicting.name, Value: conflicting.value,
 				Message: "Sluice and Cruise Control cannot both move replicas: remove this annotation, or " + apiv1.AnnotationCruiseControlURL,
 			})
 		}
@@ -122,5 +122,5 @@ func checkCruiseControlUnused(in input) []rule.Finding {
 	default:
 		return nil
 	}
-	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: fieldIsSet, Message: message}}
+	return []rule.Finding{{Path: rule.AnnotationPath(name), DedupKey: name, Value: fieldIsSet, Message: message}}
 }

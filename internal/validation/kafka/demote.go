@@ -20,10 +20,10 @@ func (in input) demoteFinding(severity rule.Severity, message string) []rule.Fin
 }
 
 var demoteUnreadableRule = rule.Rule[input]{
-	Name:         "kafka-demote-unreadable",
-	Summary:      "`sluice.dev/demote` must be a list of broker IDs.",
-	StopsCluster: true,
-	Check:        checkDemoteUnreadable,
+	Name:             "kafka-demote-unreadable",
+	Summary:          "`sluice.dev/demote` must be a list of broker IDs.",
+	BlocksPodUpdates: true,
+	Check:            checkDemoteUnreadable,
 }
 
 func checkDemoteUnreadable(in input) []rule.Finding {
@@ -36,7 +36,7 @@ func checkDemoteUnreadable(in input) []rule.Finding {
 var demoteBrokersRule = rule.Rule[input]{
 	Name:    "kafka-demote-brokers",
 	Summary: "`sluice.dev/demote` lists all brokers, or a broker that does not exist.",
-	Needs:   rule.NeedsState,
+	Needs:   rule.NeedsLiveClusterState,
 	Check:   checkDemoteBrokers,
 }
 
@@ -53,7 +53,7 @@ func checkDemoteBrokers(in input) []rule.Finding {
 	case demoted.IsSuperset(known): // the annotation lists every broker of the cluster
 		return in.demoteFinding(rule.Warn, "these are all brokers, so none can take over their leadership: leave some out")
 	case !known.IsSuperset(demoted):
-		return in.demoteFinding(rule.Warn, fmt.Sprintf("there is no %s: correct the list", words.Brokers(sets.List(demoted.Difference(known)), words.Few)))
+		return in.demoteFinding(rule.Warn, fmt.Sprintf("there is no %s: correct the list", words.Brokers(sets.List(demoted.Difference(known)), words.DefaultListLimit)))
 	}
 	return nil
 }

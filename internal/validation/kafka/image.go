@@ -19,9 +19,9 @@ var imageVersionRule = rule.Rule[input]{
 	Summary: "The image's tag names a different minor version of Kafka than `spec.kafka.version` or its default. The rule refuses an image that is too old " +
 		"for the metadata version, because the nodes would not start, and otherwise warns. It also only warns if the image has a digest, or if the tag is " +
 		"a plain version and the image is not named `kafka`. Tags with a vendor's own numbering, such as `7.9.0`, are not checked.",
-	Clusters:     rule.OfSluice,
-	StopsCluster: false, // the tag can be misleading, so the nodes may still run with this image
-	Check:        checkImageVersion,
+	Clusters:         rule.RunBySluice,
+	BlocksPodUpdates: false, // the tag can be misleading, so the nodes may still run with this image
+	Check:            checkImageVersion,
 }
 
 // checkImageVersion compares the Kafka version in the tag of spec.kafka.image with spec.kafka.version. It applies if Sluice
@@ -37,7 +37,7 @@ func checkImageVersion(in input) []rule.Finding {
 	if !supported || imageMinor == "" || imageMinor == minorVersionOf(version) {
 		return nil
 	}
-	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), Element: minorVersionOf(version),
+	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), DedupKey: minorVersionOf(version),
 		Value: spec.Image}
 	verb := "is"
 	if spec.Version == "" {
@@ -59,10 +59,10 @@ func checkImageVersion(in input) []rule.Finding {
 // already formatted.
 func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) string {
 	desired, finalized := kafka.Spec.Kafka.MetadataVersion, kafka.Status.KafkaMetadataVersion
-	if !configdef.MetadataVersionForm(desired) {
+	if !configdef.IsWellFormedMetadataVersion(desired) {
 		desired = release.LatestMetadataVersion()
 	}
-	if configdef.MetadataVersionForm(finalized) && configdef.CompareMetadataVersions(desired, finalized) < 0 {
+	if configdef.IsWellFormedMetadataVersion(finalized) && configdef.CompareMetadataVersions(desired, finalized) < 0 {
 		return finalized
 	}
 	return desired

@@ -110,18 +110,18 @@ var rules = []rule.Rule[input]{
 // Validate returns the findings for a Kafka; old is nil on creation.
 //
 // The rules that compare the Kafka with its node pools only warn while more pools may still be applied. They refuse once the
-// operator has reconciled the stored Kafka (rule.Settled), or if the Kafka and its pools come from the same manifests.
+// operator has reconciled the stored Kafka (rule.IsKafkaReconciled), or if the Kafka and its pools come from the same manifests.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
-	allPoolsApplied := rule.Settled(old) || related.SameSource
+	allPoolsApplied := rule.IsKafkaReconciled(old) || related.FromSameManifests
 	isUpdate := old != nil
-	newFaults := rule.Changes(kafka, old, isUpdate, func(kafka, old *apiv1.Kafka) []rule.Finding {
+	newFaults := rule.FindNewFaults(kafka, old, isUpdate, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		in := newInput(kafka, related, opts)
 		in.old = old
 		found := append(rule.Run(rules, in), checkComponents(in)...)
 		found = append(found, checkNodeTemplate(in)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
-		return rule.Settle(found, allPoolsApplied)
+		return rule.DowngradeCrossObjectRefusals(found, allPoolsApplied)
 	})
 	return newFaults.With(checkEffectOnTopics(kafka, old, related, opts))
 }

@@ -18,7 +18,7 @@ const secondListenerAdvice = "add a second listener, move the clients to it, and
 var listenerMovedRule = rule.Rule[input]{
 	Name:     "kafka-listener-moved",
 	Summary:  "Changing the name, port or type of an external listener replaces or changes its Services before the brokers restart, which cuts off all its clients at once.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Needs:    rule.NeedsOldObject,
 	Check:    checkListenerMoved,
 }
@@ -29,7 +29,7 @@ func checkListenerMoved(in input) []rule.Finding {
 	for _, l := range in.listeners {
 		oldListener, changedField := byName[l.Name], ""
 		switch {
-		case brokerconfig.WhyClosed(l.KafkaListener) != "": // another rule refuses a change to an unsupported listener
+		case brokerconfig.WhyUnsupported(l.KafkaListener) != "": // another rule refuses a change to an unsupported listener
 		case oldListener != nil && oldListener.Port != l.Port:
 			changedField = "port"
 		case oldListener != nil && oldListener.Type != l.Type:
@@ -40,7 +40,7 @@ func checkListenerMoved(in input) []rule.Finding {
 		if changedField != "" {
 			found = append(found, rule.Finding{
 				// A warning does not show its Value, so the field's name serves only to tell the findings of a listener apart.
-				Path: l.path.Child(changedField), Element: l.Name, Value: changedField,
+				Path: l.path.Child(changedField), DedupKey: l.Name, Value: changedField,
 				Message: fmt.Sprintf("the change cuts off all clients of listener %s at once. To avoid that, %s",
 					oldListener.Name, secondListenerAdvice),
 			})
@@ -53,7 +53,7 @@ var listenerClassRule = rule.Rule[input]{
 	Name: "kafka-listener-class",
 	Summary: "Kubernetes cannot change the `class` of a load balancer. The change is accepted while the listener has no address, and while the `Kafka` has the warning " +
 		"`LoadBalancerClassNotChanged`, so that you can correct a mistake.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Needs:    rule.NeedsOldObject,
 	Check:    checkListenerClass,
 }
@@ -72,7 +72,7 @@ func checkListenerClass(in input) []rule.Finding {
 		delete(byName, l.Name) // check each name once; the rule kafka-listener-duplicate refuses a repeated name
 		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*oldListener).Class) {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), Element: l.Name, Value: ptr.Deref(class, "removed"), Forbidden: true,
+				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), DedupKey: l.Name, Value: ptr.Deref(class, "removed"), ShowAsForbiddenField: true,
 				Message: "Kubernetes cannot change the class of a load balancer: keep the class, or " + secondListenerAdvice,
 			})
 		}

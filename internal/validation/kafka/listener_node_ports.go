@@ -21,8 +21,8 @@ var listenerNodePortRule = rule.Rule[input]{
 	Name: "kafka-listener-node-port",
 	Summary: "Two Services have the same `nodePort`, so Kubernetes would refuse one of them. A node port outside 30000 to 32767 causes a warning, " +
 		"because Kubernetes refuses it unless the cluster has another range.",
-	Reads: rule.ReadsSection,
-	Check: checkNodePorts,
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkNodePorts,
 }
 
 func checkNodePorts(in input) []rule.Finding {

@@ -74,10 +74,10 @@ var listenerOptionRule = rule.Rule[input]{
 	Name: "kafka-listener-option",
 	Summary: "Strimzi rejects this listener setting. The setting belongs to another listener type, requires `tls: true`, or is an " +
 		"`advertisedPortTemplate` that does not evaluate to a number.",
-	Clusters:     rule.OfStrimzi,
-	Reads:        rule.ReadsSection,
-	StopsCluster: true,
-	Check:        onlyInStrimziClusters(eachListener(checkListenerOptions)),
+	Clusters:               rule.RunByStrimzi,
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	Check:                  onlyInStrimziClusters(eachListener(checkListenerOptions)),
 }
 
 func checkListenerOptions(l listener) []rule.Finding {
@@ -92,7 +92,7 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	}
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: fieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), DedupKey: l.Name + " certificate", Value: fieldIsSet, ShowAsForbiddenField: true,
 			Message: "a listener without TLS presents no certificate: set tls: true, or remove this option",
 		})
 	}
@@ -128,7 +128,7 @@ func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[str
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: fieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: path.Child(o.name), DedupKey: l.Name + " " + element + " " + o.name, Value: fieldIsSet, ShowAsForbiddenField: true,
 			Message: fmt.Sprintf("only for listeners of type %s, and this one has type %s: remove this option, or change the type", words.OneOf(o.types), l.Type),
 		})
 	}
@@ -161,7 +161,7 @@ func (l listener) checkPortTemplate() []rule.Finding {
 		return nil
 	}
 	f := rule.Finding{
-		Severity: rule.Refuse, Path: l.path.Child("configuration", "advertisedPortTemplate"), Element: l.Name, Value: template,
+		Severity: rule.Refuse, Path: l.path.Child("configuration", "advertisedPortTemplate"), DedupKey: l.Name, Value: template,
 		Message: "may have only numbers, {nodeId}, +, -, * and parentheses: write a formula such as 9000 + {nodeId}",
 	}
 	if slices.ContainsFunc(l.brokerEntries(), func(b map[string]any) bool { return b["advertisedPort"] != nil }) {

@@ -31,17 +31,17 @@ var listenerIncompleteRule = rule.Rule[input]{
 	Name: "kafka-listener-incomplete",
 	Summary: "A listener lacks a required setting. The `ingress` and `tlsroute` types require hosts, `tlsroute` requires `parentRefs`, and `ingress` " +
 		"and `route` require `tls: true`. No field of `brokerCertChainAndKey` may be empty.",
-	Clusters:     rule.OfStrimzi,
-	Reads:        rule.ReadsSection,
-	StopsCluster: true,
-	Check:        onlyInStrimziClusters(eachListener(checkListenerIncomplete)),
+	Clusters:               rule.RunByStrimzi,
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	Check:                  onlyInStrimziClusters(eachListener(checkListenerIncomplete)),
 }
 
 func checkListenerIncomplete(l listener) []rule.Finding {
 	var found []rule.Finding
 	refuseMissing := func(option, message string) {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: l.path.Child("configuration", strings.Split(option, ".")...), Element: l.Name + " " + option, Message: message,
+			Severity: rule.Refuse, Path: l.path.Child("configuration", strings.Split(option, ".")...), DedupKey: l.Name + " " + option, Message: message,
 		})
 	}
 	for _, r := range requiredOptions {
@@ -59,7 +59,7 @@ func checkListenerIncomplete(l listener) []rule.Finding {
 	}
 	if !l.TLS && (l.Type == listenerIngress || l.Type == listenerRoute) {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: l.path.Child("tls"), Element: l.Name, Value: "false",
+			Severity: rule.Refuse, Path: l.path.Child("tls"), DedupKey: l.Name, Value: "false",
 			Message: fmt.Sprintf("a listener of type %s finds the broker by the host in the TLS handshake: set tls: true", l.Type),
 		})
 	}

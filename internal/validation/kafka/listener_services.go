@@ -27,7 +27,7 @@ var listenerServicesRule = rule.Rule[input]{
 	Summary: "A listener may be [more open than you intend](../../guides/external-access.md#keep-load-balancers-private). One of its load balancers lacks an annotation " +
 		"that the others have, the listener and a Service template give different values to an annotation or label, or an entry in `configuration.brokers` applies to no broker.",
 	Check: func(in input) []rule.Finding {
-		return CheckListenerServices(in.kafka, in.related.StayingPools(), &in.related)
+		return CheckListenerServices(in.kafka, in.related.PoolsNotBeingDeleted(), &in.related)
 	},
 }
 
@@ -44,7 +44,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 	for i, l := range k.Spec.Kafka.Listeners {
 		applies := brokerconfig.IsExternal(l)
 		if k.HandedOver() { // Sluice runs the cluster, and creates no Services for listeners that it does not support
-			applies = brokerconfig.NeedsExternalAccess(l) && brokerconfig.WhyClosed(l) == ""
+			applies = brokerconfig.IsExternalOrCustomized(l) && brokerconfig.WhyUnsupported(l) == ""
 		}
 		if !applies || !listenerNamePattern.MatchString(l.Name) {
 			continue
@@ -61,7 +61,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 		}
 		review := brokerpod.ReviewListener(k, l, brokers)
 		if len(poolBrokers) == 0 {
-			review.Missing = nil // the warning would name placeholder brokers, which may not exist
+			review.MissingAnnotations = nil // the warning would name placeholder brokers, which may not exist
 		}
 		if !k.HandedOver() {
 			review.Repeated = nil // Strimzi merges several entries for the same broker, so they are not a fault
@@ -72,7 +72,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 }
 
 func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) (brokers []brokerpod.Broker) {
-	assigned := related.Assign(pools, nodepool.IsBroker)
+	assigned := related.PredictNodeIDs(pools, nodepool.IsBroker)
 	for _, p := range pools {
 		if nodepool.IsBroker(p) {
 			brokers = append(brokers, brokerpod.BrokersOf(k.Name, p, assigned[p.Name])...)
@@ -132,20 +132,20 @@ func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []
 func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r brokerpod.ListenerReview) []rule.Finding {
 	var found []rule.Finding
 	warn := func(at *field.Path, kind string, value any, format string, args ...any) {
-		found = append(found, rule.Finding{Path: at, Element: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
+		found = append(found, rule.Finding{Path: at, DedupKey: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
 	}
 	everyBroker := func(int32) bool { return true }
-	if ids, keys := r.MissingOf(everyBroker); len(ids) > 0 {
+	if ids, keys := r.MissingAnnotationsOf(everyBroker); len(ids) > 0 {
 		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: add it to an entry for that broker, with the value you want",
-			words.Brokers(ids, 3), words.Named("annotation", keys, 1))
+			words.Brokers(ids, 3), words.NounWithNames("annotation", keys, 1))
 	}
 	if keys := r.OnlyBootstrap; len(keys) > 0 {
 		warn(path.Child("bootstrap"), "only bootstrap", keys, "the brokers' load balancers may be public without the %s: add it to perBrokerAnnotationsTemplate or to their entries",
-			words.Named("annotation", keys, 1))
+			words.NounWithNames("annotation", keys, 1))
 	}
 	if keys := r.OnlyBrokers; len(keys) > 0 {
 		warn(path.Child("bootstrap"), "only brokers", keys, "the bootstrap load balancer may be public without the %s that the brokers have: add it to bootstrap.annotations",
-			words.Named("annotation", keys, 1))
+			words.NounWithNames("annotation", keys, 1))
 	}
 	if len(r.Conflicts) > 0 {
 		// Each conflict names a key to which the listener and a Service template give different values, as in "label a in
@@ -158,12 +158,12 @@ func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r bro
 		warn(path, "conflict", strings.Join(r.Conflicts, ", "), "the %s has another value, and %s: remove one value",
 			words.List(r.Conflicts, 1), precedence)
 	}
-	if len(r.Unknown) > 0 {
-		warn(path.Child("brokers"), "unknown", r.Unknown, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
-			words.Named("ID", r.Unknown, words.Few), apiv1.AnnotationNextNodeIDs)
+	if len(r.UnknownBrokerIDs) > 0 {
+		warn(path.Child("brokers"), "unknown", r.UnknownBrokerIDs, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
+			words.NounWithNames("ID", r.UnknownBrokerIDs, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs)
 	}
 	if len(r.Repeated) > 0 {
-		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries", words.Brokers(r.Repeated, words.Few))
+		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries", words.Brokers(r.Repeated, words.DefaultListLimit))
 	}
 	return found
 }

@@ -78,11 +78,11 @@ func (l listener) brokerEntries() []map[string]any {
 }
 
 var listenerNameRule = rule.Rule[input]{
-	Name:         "kafka-listener-name",
-	Summary:      "A listener's name must be 1 to 11 lowercase letters and digits.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkListenerName,
+	Name:                   "kafka-listener-name",
+	Summary:                "A listener's name must be 1 to 11 lowercase letters and digits.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkListenerName,
 }
 
 func checkListenerName(in input) []rule.Finding {
@@ -90,7 +90,7 @@ func checkListenerName(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !listenerNamePattern.MatchString(l.Name) {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("name"), Element: l.Name, Value: l.Name,
+				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("name"), DedupKey: l.Name, Value: l.Name,
 				// The listener's name becomes part of Kafka's listener name, and of the names of Services and ports in
 				// Kubernetes.
 				Message: "must be 1 to 11 lowercase letters and digits, because names in Kafka and Kubernetes contain it",
@@ -101,11 +101,11 @@ func checkListenerName(in input) []rule.Finding {
 }
 
 var listenerDuplicateRule = rule.Rule[input]{
-	Name:         "kafka-listener-duplicate",
-	Summary:      "Two listeners have the same name or port.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkListenerDuplicate,
+	Name:                   "kafka-listener-duplicate",
+	Summary:                "Two listeners have the same name or port.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkListenerDuplicate,
 }
 
 func checkListenerDuplicate(in input) []rule.Finding {
@@ -115,7 +115,7 @@ func checkListenerDuplicate(in input) []rule.Finding {
 		path := listenersPath().Index(i)
 		if first, dup := indexByName[l.Name]; dup && l.Name != "" {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: path.Child("name"), Element: l.Name, Value: l.Name,
+				Severity: rule.Refuse, Path: path.Child("name"), DedupKey: l.Name, Value: l.Name,
 				Message: fmt.Sprintf("%s has this name too: rename one of them", listenersPath().Index(first)),
 			})
 		} else if !dup {
@@ -134,17 +134,17 @@ func checkListenerDuplicate(in input) []rule.Finding {
 }
 
 var listenerPortRule = rule.Rule[input]{
-	Name:         "kafka-listener-port",
-	Summary:      "A listener port must be 9092 or higher, and must not be reserved by the operator.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkListenerPort,
+	Name:                   "kafka-listener-port",
+	Summary:                "A listener port must be 9092 or higher, and must not be reserved by the operator.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkListenerPort,
 }
 
 func checkListenerPort(in input) []rule.Finding {
 	var found []rule.Finding
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
-		f := rule.Finding{Severity: rule.Refuse, Path: listenersPath().Index(i).Child("port"), Element: l.Name, Value: strconv.FormatInt(l.Port, 10)}
+		f := rule.Finding{Severity: rule.Refuse, Path: listenersPath().Index(i).Child("port"), DedupKey: l.Name, Value: strconv.FormatInt(l.Port, 10)}
 		switch {
 		case slices.Contains(reservedPorts, l.Port):
 			f.Message = fmt.Sprintf("the operator uses this port itself: use one from %d on, except for 9404 and 9999", lowestListenerPort)
@@ -159,11 +159,11 @@ func checkListenerPort(in input) []rule.Finding {
 }
 
 var listenerTypeUnknownRule = rule.Rule[input]{
-	Name:         "kafka-listener-type-unknown",
-	Summary:      "The listener type is unknown.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkListenerTypeUnknown,
+	Name:                   "kafka-listener-type-unknown",
+	Summary:                "The listener type is unknown.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkListenerTypeUnknown,
 }
 
 func checkListenerTypeUnknown(in input) []rule.Finding {

@@ -10,7 +10,7 @@ import (
 var maintenanceWindowRule = rule.Rule[input]{
 	Name:     "kafka-maintenance-window",
 	Summary:  "A [maintenance window](../../guides/scaling.md#maintenance-windows) is not a valid Quartz cron expression, so it never opens.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkMaintenanceWindow,
 }
 
@@ -25,7 +25,7 @@ func checkMaintenanceWindow(in input) []rule.Finding {
 	for _, problem := range maintenance.Of(in.kafka).Problems {
 		found = append(found, rule.Finding{
 			// The problem's text identifies the finding, so that an update warns only about problems that are new.
-			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: fieldIsSet, Message: "never opens, because " + problem,
+			Path: field.NewPath("spec", "maintenanceTimeWindows"), DedupKey: problem, Value: fieldIsSet, Message: "never opens, because " + problem,
 		})
 	}
 	return found

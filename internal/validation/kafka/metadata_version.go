@@ -11,10 +11,10 @@ import (
 )
 
 var metadataVersionRule = rule.Rule[input]{
-	Name:         "kafka-metadata-version",
-	Summary:      "This Kafka version does not support the metadata version.",
-	StopsCluster: true,
-	Check:        checkMetadataVersion,
+	Name:             "kafka-metadata-version",
+	Summary:          "This Kafka version does not support the metadata version.",
+	BlocksPodUpdates: true,
+	Check:            checkMetadataVersion,
 }
 
 // checkMetadataVersion refuses a spec.kafka.metadataVersion that is malformed, or that the cluster's Kafka version does not
@@ -25,7 +25,7 @@ func checkMetadataVersion(in input) []rule.Finding {
 	if desired == "" {
 		return nil
 	}
-	message := explainInvalidMetadataVersion(desired, in.versions.Named)
+	message := explainInvalidMetadataVersion(desired, in.versions.SpecifiedVersion)
 	if message == "" {
 		return nil
 	}
@@ -35,7 +35,7 @@ func checkMetadataVersion(in input) []rule.Finding {
 }
 
 func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
-	if !configdef.MetadataVersionForm(desired) {
+	if !configdef.IsWellFormedMetadataVersion(desired) {
 		release, _, ok := configdef.ReleaseOf(kafkaVersion)
 		if !ok {
 			release, _, _ = configdef.ReleaseOf(configdef.Latest())
@@ -45,7 +45,7 @@ func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
 	}
 	release, _, ok := configdef.ReleaseOf(kafkaVersion)
 	switch {
-	case ok && release.RunsAt(desired):
+	case ok && release.SupportsMetadataVersion(desired):
 		return ""
 	case ok && configdef.CompareMetadataVersions(desired, release.LatestMetadataVersion()) > 0:
 		return fmt.Sprintf("Kafka %s supports metadata version %s at most: use that or an older one, or upgrade spec.kafka.version first",
@@ -55,7 +55,7 @@ func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
 			kafkaVersion, release.MetadataVersions[0], release.LatestMetadataVersion(), release.LatestMetadataVersion())
 	}
 	minor := minorVersionOf(kafkaVersion)
-	if minor == "" || !configdef.MetadataVersionForm(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
+	if minor == "" || !configdef.IsWellFormedMetadataVersion(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
 		return "" // Sluice does not know this Kafka version
 	}
 	return fmt.Sprintf("newer than Kafka %s, which could not read its own metadata: use %s or an older one", kafkaVersion, minor)

@@ -14,11 +14,11 @@ import (
 )
 
 var nodeMemoryRule = rule.Rule[input]{
-	Name:         "node-memory",
-	Summary:      "Kafka does not start with 64Mi of memory or less, and is killed if its heap outgrows its memory.",
-	Clusters:     rule.OfSluice,
-	StopsCluster: false, // the fault affects only one pool, so the controller keeps updating the cluster's pods
-	Check:        checkInheritedHeap,
+	Name:             "node-memory",
+	Summary:          "Kafka does not start with 64Mi of memory or less, and is killed if its heap outgrows its memory.",
+	Clusters:         rule.RunBySluice,
+	BlocksPodUpdates: false, // the fault affects only one pool, so the controller keeps updating the cluster's pods
+	Check:            checkInheritedHeap,
 }
 
 // insufficientMemoryLimit is the memory limit, 64 MiB, at or below which a node cannot start. Whatever the heap size, the JVM
@@ -37,8 +37,8 @@ func checkInheritedHeap(in input) []rule.Finding {
 		p := &in.related.Pools[i]
 		if _, limit := (compute.Container{Resources: p.Spec.Resources}).Memory(); p.Spec.JVMOptions == nil && limit.Bytes > 0 && heap >= limit.Bytes {
 			found = append(found, rule.Finding{
-				Path: field.NewPath("spec", "kafka", "jvmOptions", option), Element: p.Name, Value: value,
-				Message: fmt.Sprintf("the nodes of pool %s are killed when their heap grows to their memory limit of %s: use about half of the limit", p.Name, limit.Written),
+				Path: field.NewPath("spec", "kafka", "jvmOptions", option), DedupKey: p.Name, Value: value,
+				Message: fmt.Sprintf("the nodes of pool %s are killed when their heap grows to their memory limit of %s: use about half of the limit", p.Name, limit.OriginalText),
 			})
 		}
 	}
@@ -51,15 +51,15 @@ func CheckMemory(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	c := compute.Container{Resources: pool.Spec.Resources, JVMOptions: cmp.Or(pool.Spec.JVMOptions, k.Spec.Kafka.JVMOptions)}
 	request, limit := c.Memory()
 	option, value, heap := c.Heap()
-	f := rule.Finding{Path: field.NewPath("spec", "resources", "limits").Key("memory"), Value: limit.Written}
+	f := rule.Finding{Path: field.NewPath("spec", "resources", "limits").Key("memory"), Value: limit.OriginalText}
 	switch {
 	case limit.Bytes > 0 && limit.Bytes <= insufficientMemoryLimit:
-		f.Severity, f.Message = rule.Refuse, "Kafka does not start with so little memory: "+describeMemoryFix(limit.Written)
+		f.Severity, f.Message = rule.Refuse, "Kafka does not start with so little memory: "+describeMemoryFix(limit.OriginalText)
 	case limit.Bytes > 0 && heap >= limit.Bytes:
-		f.Element = value // so that an update that changes the heap size gets the warning again
+		f.DedupKey = value // so that an update that changes the heap size gets the warning again
 		f.Message = fmt.Sprintf("the nodes are killed when their heap (%s %s) grows to this limit: raise it to about twice the heap, or lower %[1]s", option, value)
-	case limit.Written == "" && request.Bytes > 0 && request.Bytes <= brokerpod.HeapWithoutLimit && brokerpod.HasDefaultHeap(c.JVMOptions):
-		f.Path, f.Value = field.NewPath("spec", "resources", "requests").Key("memory"), request.Written
+	case limit.OriginalText == "" && request.Bytes > 0 && request.Bytes <= brokerpod.DefaultHeapIfNoMemoryLimit && brokerpod.HasDefaultHeap(c.JVMOptions):
+		f.Path, f.Value = field.NewPath("spec", "resources", "requests").Key("memory"), request.OriginalText
 		f.Message = "without a limit the heap alone is 1Gi, so the nodes are evicted first if memory runs short: set a limit, or -Xmx"
 	default:
 		return nil

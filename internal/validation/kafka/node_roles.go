@@ -21,17 +21,17 @@ var roleMissingRule = rule.Rule[input]{
 	Name: RuleRoleMissing,
 	Summary: "A Kafka needs nodes with the role `controller` and nodes with the role `broker`. " +
 		"If the node pools are created before the Kafka, `kubectl apply` succeeds with a warning. Otherwise, the missing role is reported in the Kafka's status.",
-	StopsCluster: true,
-	Check:        checkRoleMissing,
+	BlocksPodUpdates: true,
+	Check:            checkRoleMissing,
 }
 
 // checkRoleMissing runs only for a Kafka and not for a pool, because the pool with the missing role may be the next one to be created.
 func checkRoleMissing(in input) []rule.Finding {
 	related := in.related
-	if related.PoolsUnclear || !related.AllPools && len(related.Pools) == 0 {
+	if related.HasPoolsOfUnknownContent || !related.HasAllPools && len(related.Pools) == 0 {
 		return nil
 	}
-	if untyped.IsOld(in.kafka.TypeMeta) {
+	if untyped.HasAPIVersionBeforeV1(in.kafka.TypeMeta) {
 		return nil // with an API version before v1, a cluster can have ZooKeeper instead of controllers
 	}
 	var found []rule.Finding
@@ -45,7 +45,7 @@ func checkRoleMissing(in input) []rule.Finding {
 		// The missing pool may still be applied, so the caller turns this refusal into a warning until the Kafka is
 		// reconciled.
 		f := rule.Finding{
-			Severity: rule.Refuse, Joining: true, Path: field.NewPath("spec"), Element: role,
+			Severity: rule.Refuse, DependsOnOtherObject: true, Path: field.NewPath("spec"), DedupKey: role,
 			Message: fmt.Sprintf("the cluster needs a node pool with the role %s: add it to spec.roles of a pool, or apply another pool", role),
 		}
 		if len(rolePools) > 0 {

@@ -28,22 +28,22 @@ type NodeTemplate struct {
 
 var nodeTemplateRules = []rule.Rule[NodeTemplate]{
 	{
-		Name:         "node-dns",
-		Summary:      "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. If the pods use another image or have `hostAliases`, the rule only warns.",
-		Clusters:     rule.OfSluice,
-		StopsCluster: false, // the nodes may run anyway, if an admission policy replaces their image
-		Check:        checkNdots,
+		Name:             "node-dns",
+		Summary:          "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. If the pods use another image or have `hostAliases`, the rule only warns.",
+		Clusters:         rule.RunBySluice,
+		BlocksPodUpdates: false, // the nodes may run anyway, if an admission policy replaces their image
+		Check:            checkNdots,
 	},
 	{
 		Name:     "node-fs-group",
 		Summary:  "A new volume usually belongs to root, so a node that runs as a custom user cannot write to it without `fsGroup`.",
-		Clusters: rule.OfSluice,
+		Clusters: rule.RunBySluice,
 		Check:    checkFSGroup,
 	},
 	{
 		Name:     "node-environment",
 		Summary:  "Sluice starts the JVM without Kafka's startup scripts, so the environment variables for those scripts have no effect.",
-		Clusters: rule.OfSluice,
+		Clusters: rule.RunBySluice,
 		Check:    checkEnvironment,
 	},
 }
@@ -130,7 +130,7 @@ func checkEnvironment(t NodeTemplate) []rule.Finding {
 	for i := range t.KafkaContainer.Env {
 		if e := decodeOrNil[corev1.EnvVar](&t.KafkaContainer.Env[i]); e != nil && slices.Contains(scriptVariables, e.Name) {
 			found = append(found, rule.Finding{
-				Path: t.Path.Child("kafkaContainer", "env").Index(i).Child("name"), Element: e.Name, Value: e.Name,
+				Path: t.Path.Child("kafkaContainer", "env").Index(i).Child("name"), DedupKey: e.Name, Value: e.Name,
 				Message: "it has no effect on the node, which starts without Kafka's scripts: use jvmOptions, or the variable JDK_JAVA_OPTIONS",
 			})
 		}

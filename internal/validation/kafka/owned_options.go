@@ -12,25 +12,25 @@ import (
 // spec.kafka.config.
 
 var cordonedLogDirsRule = rule.Rule[input]{
-	Name:         "kafka-cordoned-log-dirs",
-	Summary:      "The operator sets `cordoned.log.dirs` itself when it removes brokers.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkCordonedLogDirs,
+	Name:                   "kafka-cordoned-log-dirs",
+	Summary:                "The operator sets `cordoned.log.dirs` itself when it removes brokers.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkCordonedLogDirs,
 }
 
 // checkCordonedLogDirs refuses the broker config cordoned.log.dirs (KIP-1066), which keeps new replicas off a broker. The
 // operator sets it temporarily during a scale-down, whereas a value in the broker's config file would apply permanently. The
 // key is also refused with spaces around it, because java.util.Properties drops the spaces.
 func checkCordonedLogDirs(in input) []rule.Finding {
-	var reserved brokerconfig.Owned // the zero value is enough, because this config is reserved in every Kafka
+	var reserved brokerconfig.ReservedConfigs // the zero value is enough, because this config is reserved in every Kafka
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
-		if reserved.Prefix(key) != brokerconfig.CordonedLogDirs {
+		if reserved.MatchingPrefix(key) != brokerconfig.CordonedLogDirs {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: ConfigPath(key), Element: key,
+			Severity: rule.Refuse, Path: ConfigPath(key), DedupKey: key,
 			Value: kafkaoption.Text(in.kafka.Spec.Kafka.Config[key]),
 			Message: "the operator sets this option itself while it removes brokers; set here, it would keep new replicas " +
 				"off the brokers for good: remove it",
@@ -40,26 +40,26 @@ func checkCordonedLogDirs(in input) []rule.Finding {
 }
 
 var reservedConfigRule = rule.Rule[input]{
-	Name:    "kafka-option-owned",
-	Summary: "The operator manages this broker config and ignores your value.",
-	Reads:   rule.ReadsValue,
-	Check:   checkReservedConfig,
+	Name:                   "kafka-option-owned",
+	Summary:                "The operator manages this broker config and ignores your value.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkReservedConfig,
 }
 
 func checkReservedConfig(in input) []rule.Finding {
-	reserved := brokerconfig.OwnedIn(in.kafka)
+	reserved := brokerconfig.ReservedConfigsOf(in.kafka)
 	severity := rule.Warn
 	if in.opts.StrictConfig {
 		severity = rule.Refuse
 	}
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
-		prefix := reserved.Prefix(key)
+		prefix := reserved.MatchingPrefix(key)
 		if prefix == "" || prefix == brokerconfig.CordonedLogDirs {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: severity, Path: ConfigPath(key), Element: key, Value: kafkaoption.Text(in.kafka.Spec.Kafka.Config[key]),
+			Severity: severity, Path: ConfigPath(key), DedupKey: key, Value: kafkaoption.Text(in.kafka.Spec.Kafka.Config[key]),
 			Message: fmt.Sprintf("the operator sets options that start with %q itself, so this one is ignored: remove it", prefix),
 		})
 	}

@@ -10,11 +10,11 @@ import (
 
 // invalidFieldRule refuses a field that cannot be decoded, or whose value Kubernetes would reject.
 var invalidFieldRule = rule.Rule[input]{
-	Name:         "kafka-field-unreadable",
-	Summary:      "Kubernetes would reject what Sluice creates from this field.",
-	Clusters:     rule.OfSluice,
-	StopsCluster: true,
-	Check:        checkInvalidFields,
+	Name:             "kafka-field-unreadable",
+	Summary:          "Kubernetes would reject what Sluice creates from this field.",
+	Clusters:         rule.RunBySluice,
+	BlocksPodUpdates: true,
+	Check:            checkInvalidFields,
 }
 
 func checkInvalidFields(in input) []rule.Finding {
@@ -29,19 +29,19 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String(), Value: fieldIsSet, Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, DedupKey: f.Path.String(), Value: fieldIsSet, ShowAsForbiddenField: true, Message: f.Message,
 		})
 	}
 	return found
 }
 
 var podSecurityRule = rule.Rule[input]{
-	Name:           "kafka-pod-security",
-	Summary:        "The pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
-	Clusters:       rule.OfSluice,
-	StopsCluster:   true,
-	AlwaysEnforced: "a privileged pod can take over its node",
-	Check:          checkPodSecurity,
+	Name:                  "kafka-pod-security",
+	Summary:               "The pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
+	Clusters:              rule.RunBySluice,
+	BlocksPodUpdates:      true,
+	AlwaysEnforcedBecause: "a privileged pod can take over its node",
+	Check:                 checkPodSecurity,
 }
 
 func checkPodSecurity(in input) []rule.Finding {
@@ -57,7 +57,7 @@ func InsecureFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: f.Path, Element: f.Path.String() + " " + f.Message, Value: fieldIsSet, Forbidden: true, Message: f.Message,
+			Severity: rule.Refuse, Path: f.Path, DedupKey: f.Path.String() + " " + f.Message, Value: fieldIsSet, ShowAsForbiddenField: true, Message: f.Message,
 		})
 	}
 	return found

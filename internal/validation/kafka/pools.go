@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// RulePoolsRejected is the name of the rule whose check is CheckPools.
-const RulePoolsRejected = "join-pools-rejected"
+// RuleStrimziRejectsKafkaWithPools is the name of the rule whose check is CheckPools.
+const RuleStrimziRejectsKafkaWithPools = "join-pools-rejected"
 
 var poolsRejectedRule = rule.Rule[input]{
-	Name:         RulePoolsRejected,
-	Summary:      "Strimzi rejects this combination of a Kafka and its node pools for one of these reasons: an `ingress` or `tlsroute` listener has no host for a broker, Cruise Control is enabled in a cluster with only one broker, or the metadata version is too old for multiple disks. A change to a node pool only causes a warning.",
-	Clusters:     rule.OfStrimzi,
-	StopsCluster: true,
-	Check:        onlyInStrimziClusters(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
+	Name:             RuleStrimziRejectsKafkaWithPools,
+	Summary:          "Strimzi rejects this combination of a Kafka and its node pools for one of these reasons: an `ingress` or `tlsroute` listener has no host for a broker, Cruise Control is enabled in a cluster with only one broker, or the metadata version is too old for multiple disks. A change to a node pool only causes a warning.",
+	Clusters:         rule.RunByStrimzi,
+	BlocksPodUpdates: true,
+	Check:            onlyInStrimziClusters(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.PoolsNotBeingDeleted()) }),
 }
 
 // CheckPools returns a finding for each reason why Strimzi would reject the combination of a Kafka and these node pools.
@@ -32,12 +32,12 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	found := slices.Concat(checkBrokerHosts(k, pools), checkJBODMetadataVersion(k, pools))
 	if k.Spec.CruiseControl != nil && brokers == 1 { // Strimzi checks this in CruiseControlMetricsReporter
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: fieldIsSet, Forbidden: true,
+			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), DedupKey: "cruiseControl", Value: fieldIsSet, ShowAsForbiddenField: true,
 			Message: "Cruise Control needs two brokers, and the node pools have one: add a broker, or remove this field",
 		})
 	}
 	for i := range found {
-		found[i].Joining = true // the caller then only warns while more node pools may still be applied
+		found[i].DependsOnOtherObject = true // the caller then only warns while more node pools may still be applied
 	}
 	return found
 }
@@ -60,7 +60,7 @@ func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Findi
 			continue
 		}
 		f := rule.Finding{
-			Severity: rule.Refuse, Path: l.path.Child("configuration", "brokers"), Element: l.Name, Value: fmt.Sprint("without ", ids[i]),
+			Severity: rule.Refuse, Path: l.path.Child("configuration", "brokers"), DedupKey: l.Name, Value: fmt.Sprint("without ", ids[i]),
 			Message: fmt.Sprintf("has no host for broker %d: add one for each broker, or set hostTemplate", ids[i]),
 		}
 		// With enough hosts for all brokers, the predicted IDs may be what is wrong, so only warn.
@@ -88,7 +88,7 @@ func (l listener) brokersWithHost() map[int64]bool {
 // status, because the IDs in a running cluster depend on its history.
 func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
 	// The empty Related means that the node IDs are predicted from the pools alone, without the brokers registered in Kafka.
-	assigned := new(rule.Related).Assign(pools, nodepool.IsBroker)
+	assigned := new(rule.Related).PredictNodeIDs(pools, nodepool.IsBroker)
 	certain = true
 	for _, p := range pools {
 		if nodepool.IsBroker(p) {
@@ -107,13 +107,13 @@ const minJBODMetadataVersion = "3.7-IV2"
 // NodePoolUtils.
 func checkJBODMetadataVersion(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 	version := k.Spec.Kafka.MetadataVersion
-	if !configdef.MetadataVersionForm(version) || configdef.CompareMetadataVersions(version, minJBODMetadataVersion) >= 0 {
+	if !configdef.IsWellFormedMetadataVersion(version) || configdef.CompareMetadataVersions(version, minJBODMetadataVersion) >= 0 {
 		return nil
 	}
 	for _, p := range pools {
 		if s := p.Spec.Storage; s != nil && s.Type == apiv1.StorageJBOD && len(s.Volumes) > 1 {
 			return []rule.Finding{{
-				Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "metadataVersion"), Element: "metadataVersion", Value: version,
+				Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "metadataVersion"), DedupKey: "metadataVersion", Value: version,
 				Message: fmt.Sprintf("KafkaNodePool %s has several disks, which need %s or newer: raise the version, or keep one disk",
 					p.Name, minJBODMetadataVersion),
 			}}

@@ -13,11 +13,11 @@ import (
 // report such annotations if they are invalid or have no effect.
 
 var rebalanceValueRule = rule.Rule[input]{
-	Name:         "kafka-rebalance-value",
-	Summary:      "An annotation that [requests, approves](../../guides/beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../../guides/beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkRebalanceValue,
+	Name:                   "kafka-rebalance-value",
+	Summary:                "An annotation that [requests, approves](../../guides/beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../../guides/beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkRebalanceValue,
 }
 
 func checkRebalanceValue(in input) []rule.Finding {
@@ -25,7 +25,7 @@ func checkRebalanceValue(in input) []rule.Finding {
 	_, problems := kafkaannotations.Parse(in.kafka.Annotations)
 	for _, p := range problems {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: rule.AnnotationPath(p.Annotation), Element: p.Annotation, Value: in.kafka.Annotations[p.Annotation], Message: p.Message,
+			Severity: rule.Refuse, Path: rule.AnnotationPath(p.Annotation), DedupKey: p.Annotation, Value: in.kafka.Annotations[p.Annotation], Message: p.Message,
 		})
 	}
 	return found
@@ -39,9 +39,9 @@ var rebalanceUnusedRule = rule.Rule[input]{
 
 func checkRebalanceUnused(in input) []rule.Finding {
 	var message string
-	owner := moves.PolicyOf(in.kafka).Owner() // the operator that moves the cluster's replicas
+	owner := moves.PolicyOf(in.kafka).RebalanceOwner() // the operator that moves the cluster's replicas
 	switch owner {
-	case moves.SluiceAlone:
+	case moves.SluiceRunsCluster:
 		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/guides/rebalancing.md)"
 	case moves.Strimzi:
 		message = fmt.Sprintf(`has no effect, because Sluice does not move the replicas of this Kafka: remove it, or add %s: "true"`, apiv1.AnnotationSluiceRebalance)
@@ -49,11 +49,11 @@ func checkRebalanceUnused(in input) []rule.Finding {
 		return nil
 	}
 	// In a cluster that Sluice runs, the pause annotation still has an effect if it stops leader balancing or a demotion.
-	changesLeaders := owner == moves.SluiceAlone && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
+	changesLeaders := owner == moves.SluiceRunsCluster && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
 	var found []rule.Finding
 	for _, name := range kafkaannotations.Names {
 		if value := in.kafka.Annotations[name]; value != "" && (name != apiv1.AnnotationPauseRebalance || !changesLeaders) {
-			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: message})
+			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), DedupKey: name, Value: value, Message: message})
 		}
 	}
 	return found
@@ -62,12 +62,12 @@ func checkRebalanceUnused(in input) []rule.Finding {
 var rebalanceBesideCruiseControlRule = rule.Rule[input]{
 	Name:     "kafka-rebalance-beside-cruise-control",
 	Summary:  "`sluice.dev/rebalance` has no effect while Strimzi runs Cruise Control for the cluster.",
-	Clusters: rule.OfStrimzi,
+	Clusters: rule.RunByStrimzi,
 	Check:    checkRebalanceBesideCruiseControl,
 }
 
 func checkRebalanceBesideCruiseControl(in input) []rule.Finding {
-	if policy := moves.PolicyOf(in.kafka); policy.Owner() != moves.SluiceBesideStrimzi || !policy.StrimziRunsCruiseControl() {
+	if policy := moves.PolicyOf(in.kafka); policy.RebalanceOwner() != moves.SluiceBesideStrimzi || !policy.StrimziRunsCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{

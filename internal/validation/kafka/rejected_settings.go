@@ -21,8 +21,8 @@ var settingRejectedRule = rule.Rule[input]{
 	Name: "kafka-setting-rejected",
 	Summary: "Strimzi rejects this setting. The rule finds a list used as a config value, a config provider with a reserved name, both `minAvailableBytesPerVolume` and `minAvailableRatioPerVolume`, tiered storage without a storage manager, and invalid Cruise Control settings. It also finds invalid or duplicate volume " +
 		"names and mount paths in the entity operator, Cruise Control and the exporter.",
-	Clusters:     rule.OfStrimzi,
-	StopsCluster: true,
+	Clusters:         rule.RunByStrimzi,
+	BlocksPodUpdates: true,
 	Check: onlyInStrimziClusters(func(in input) []rule.Finding {
 		k := in.kafka
 		return slices.Concat(
@@ -32,7 +32,7 @@ var settingRejectedRule = rule.Rule[input]{
 }
 
 func refuseOption(path *field.Path, value apiextensionsv1.JSON, message string) rule.Finding {
-	return rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: kafkaoption.Text(value), Message: message}
+	return rule.Finding{Severity: rule.Refuse, Path: path, DedupKey: path.String(), Value: kafkaoption.Text(value), Message: message}
 }
 
 // checkNoListValues refuses config values that are lists, because Strimzi does not join their items into one string
@@ -103,7 +103,7 @@ func checkQuotas(k *apiv1.Kafka) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "quotas", "minAvailableRatioPerVolume"), Element: "quotas", Value: fieldIsSet, Forbidden: true,
+		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "quotas", "minAvailableRatioPerVolume"), DedupKey: "quotas", Value: fieldIsSet, ShowAsForbiddenField: true,
 		Message: "minAvailableBytesPerVolume is set, too: keep one of them",
 	}}
 }
@@ -116,7 +116,7 @@ func checkTieredStorage(k *apiv1.Kafka) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "tieredStorage", "remoteStorageManager"), Element: "tieredStorage",
+		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "tieredStorage", "remoteStorageManager"), DedupKey: "tieredStorage",
 		Message: "tiered storage needs a plugin: set its className and classPath",
 	}}
 }

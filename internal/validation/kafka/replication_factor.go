@@ -13,10 +13,10 @@ import (
 )
 
 var minISRAboveFactorRule = rule.Rule[input]{
-	Name:    "kafka-min-isr-above-factor",
-	Summary: "`min.insync.replicas` is higher than `default.replication.factor`: writes with `acks=all` to new topics fail while any replica is down.",
-	Reads:   rule.ReadsSection,
-	Check:   checkMinISRAboveFactor,
+	Name:                   "kafka-min-isr-above-factor",
+	Summary:                "`min.insync.replicas` is higher than `default.replication.factor`: writes with `acks=all` to new topics fail while any replica is down.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkMinISRAboveFactor,
 }
 
 func checkMinISRAboveFactor(in input) []rule.Finding {
@@ -48,7 +48,7 @@ var replicaCountConfigs = []struct {
 	{"share.coordinator.state.topic.replication.factor", fixedSeverity(rule.Refuse)},
 	{transactionsFactorKey, fixedSeverity(rule.Refuse)},
 	{metricsTopicFactorKey, fixedSeverity(rule.Refuse)},
-	{transactionsMinISRKey, StrimziRejects},
+	{transactionsMinISRKey, SeverityOfStrimziOnlyFault},
 	{"share.coordinator.state.topic.min.isr", fixedSeverity(rule.Warn)},
 	{topic.MinInsyncReplicas, fixedSeverity(rule.Warn)},
 }
@@ -60,14 +60,14 @@ func fixedSeverity(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 // replicationFactorRule has the prefix "join-" in its name, like the other rules that check a Kafka together with its node
 // pools.
 var replicationFactorRule = rule.Rule[input]{
-	Name:         "join-replication-factor",
-	Summary:      "A replication factor or minimum ISR size is higher than the number of brokers.",
-	StopsCluster: false, // the nodes still run, and only the creation of topics with this factor fails
-	Check:        checkReplicationFactor,
+	Name:             "join-replication-factor",
+	Summary:          "A replication factor or minimum ISR size is higher than the number of brokers.",
+	BlocksPodUpdates: false, // the nodes still run, and only the creation of topics with this factor fails
+	Check:            checkReplicationFactor,
 }
 
 func checkReplicationFactor(in input) []rule.Finding {
-	brokers, ok := nodepool.DesiredBrokers(in.related.StayingPools())
+	brokers, ok := nodepool.DesiredBrokers(in.related.PoolsNotBeingDeleted())
 	if !ok {
 		return nil
 	}
@@ -91,7 +91,7 @@ func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, fa
 		}
 		f := describe(option.name, factor)
 		// More node pools may still be applied, so the caller turns a refusal into a warning until the Kafka is reconciled.
-		f.Severity, f.Joining, f.Element = option.severity(k), true, option.name
+		f.Severity, f.DependsOnOtherObject, f.DedupKey = option.severity(k), true, option.name
 		found = append(found, f)
 	}
 	return found

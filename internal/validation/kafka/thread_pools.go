@@ -17,7 +17,7 @@ var threadPoolRule = rule.Rule[input]{
 	Summary: "An update more than doubles or halves a thread pool, such as `num.replica.fetchers`, or does so by removing the config. Running nodes " +
 		"refuse such a change, and Strimzi may then [restart the brokers endlessly](../../guides/troubleshooting.md#strimzi-keeps-restarting-the-brokers). " +
 		"Change the size in steps.",
-	Clusters: rule.OfStrimzi,
+	Clusters: rule.RunByStrimzi,
 	Needs:    rule.NeedsOldObject,
 	Check:    onlyInStrimziClusters(checkThreadPools),
 }
@@ -39,7 +39,7 @@ func checkThreadPools(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, name := range brokerconfig.ThreadPools() {
 		from, to := threadPoolSize(in.old, name), threadPoolSize(in.kafka, name)
-		low, high := brokerconfig.PoolSizesFrom(from) // a running node accepts from half to twice the current size
+		low, high := brokerconfig.ThreadPoolResizeRange(from) // a running node accepts from half to twice the current size
 		if from < 1 || to < 1 || low <= to && to <= high {
 			continue
 		}
@@ -60,7 +60,7 @@ func checkThreadPools(in input) []rule.Finding {
 		}
 		// The advice has an exception: an update that reverts an earlier, refused resize needs no intermediate size.
 		found = append(found, rule.Finding{
-			Path: ConfigPath(name), Element: name, Value: target,
+			Path: ConfigPath(name), DedupKey: name, Value: target,
 			Message: fmt.Sprintf("Kafka cannot resize a thread pool from %d to %s at once, so %s: unless this undoes such a change, "+
 				"first set %d and let Strimzi apply it", from, target, effect, min(max(to, low), high)),
 		})

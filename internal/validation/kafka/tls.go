@@ -24,16 +24,16 @@ func NeedsCertificates(k *apiv1.Kafka) bool {
 // cannotGetCertificates reports whether Sluice runs the Kafka and is known to be unable to get TLS certificates for its nodes,
 // for example because cert-manager is not installed.
 func (in input) cannotGetCertificates() bool {
-	return in.kafka.HandedOver() && in.opts.NoCertificates != ""
+	return in.kafka.HandedOver() && in.opts.NoCertificatesReasonAndFix != ""
 }
 
 var listenerTLSRule = rule.Rule[input]{
-	Name:         "kafka-listener-tls",
-	Summary:      "TLS listeners of clusters that Sluice runs need [cert-manager](https://cert-manager.io).",
-	Clusters:     rule.OfSluice,
-	Needs:        rule.NeedsState,
-	StopsCluster: true,
-	Check:        checkListenerTLS,
+	Name:             "kafka-listener-tls",
+	Summary:          "TLS listeners of clusters that Sluice runs need [cert-manager](https://cert-manager.io).",
+	Clusters:         rule.RunBySluice,
+	Needs:            rule.NeedsLiveClusterState,
+	BlocksPodUpdates: true,
+	Check:            checkListenerTLS,
 }
 
 func checkListenerTLS(in input) []rule.Finding {
@@ -44,9 +44,9 @@ func checkListenerTLS(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if l.TLS {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("tls"), Element: l.Name, Value: "true",
+				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("tls"), DedupKey: l.Name, Value: "true",
 				// For example: "needs certificates, but cert-manager is not installed: install it, or set tls: false".
-				Message: fmt.Sprintf("needs certificates, but %s, or set tls: false", in.opts.NoCertificates),
+				Message: fmt.Sprintf("needs certificates, but %s, or set tls: false", in.opts.NoCertificatesReasonAndFix),
 			})
 		}
 	}
@@ -54,11 +54,11 @@ func checkListenerTLS(in input) []rule.Finding {
 }
 
 var listenerAuthenticationRule = rule.Rule[input]{
-	Name:         "kafka-listener-authentication",
-	Summary:      "A listener with `tls` authentication also requires `tls: true`.",
-	Reads:        rule.ReadsSection,
-	StopsCluster: false, // the nodes still run, because Sluice does not open such a listener
-	Check:        checkListenerAuthentication,
+	Name:                   "kafka-listener-authentication",
+	Summary:                "A listener with `tls` authentication also requires `tls: true`.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       false, // the nodes still run, because Sluice does not open such a listener
+	Check:                  checkListenerAuthentication,
 }
 
 // checkListenerAuthentication refuses authentication by client certificate on a listener without TLS. Strimzi rejects that, too
@@ -68,7 +68,7 @@ func checkListenerAuthentication(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !l.TLS && brokerconfig.AuthenticationType(l) == brokerconfig.AuthenticationTLS {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("authentication", "type"), Element: l.Name, Value: brokerconfig.AuthenticationTLS,
+				Severity: rule.Refuse, Path: listenersPath().Index(i).Child("authentication", "type"), DedupKey: l.Name, Value: brokerconfig.AuthenticationTLS,
 				Message: "clients show their certificates only on encrypted connections: set tls: true on this listener, too",
 			})
 		}
@@ -77,12 +77,12 @@ func checkListenerAuthentication(in input) []rule.Finding {
 }
 
 var encryptionRule = rule.Rule[input]{
-	Name:           "kafka-encryption",
-	Summary:        "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
-	Clusters:       rule.OfSluice,
-	StopsCluster:   false, // the nodes still run, because Sluice ignores a value that it cannot apply
-	AlwaysEnforced: "connections that should be encrypted might not be",
-	Check:          checkEncryption,
+	Name:                  "kafka-encryption",
+	Summary:               "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
+	Clusters:              rule.RunBySluice,
+	BlocksPodUpdates:      false, // the nodes still run, because Sluice ignores a value that it cannot apply
+	AlwaysEnforcedBecause: "connections that should be encrypted might not be",
+	Check:                 checkEncryption,
 }
 
 func checkEncryption(in input) []rule.Finding {
@@ -91,13 +91,13 @@ func checkEncryption(in input) []rule.Finding {
 		return nil
 	}
 	f := rule.Finding{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationEncryption), Element: apiv1.AnnotationEncryption, Value: cmp.Or(value, `""`),
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationEncryption), DedupKey: apiv1.AnnotationEncryption, Value: cmp.Or(value, `""`),
 	}
 	switch {
 	case !slices.Contains(rule.TrueOrFalse, value):
 		f.Message = `must be "true" or "false"`
 	case value == "true" && in.cannotGetCertificates():
-		f.Message = fmt.Sprintf("needs certificates, but %s, or remove this annotation", in.opts.NoCertificates)
+		f.Message = fmt.Sprintf("needs certificates, but %s, or remove this annotation", in.opts.NoCertificatesReasonAndFix)
 	default:
 		return nil
 	}
@@ -107,7 +107,7 @@ func checkEncryption(in input) []rule.Finding {
 var userOperatorRule = rule.Rule[input]{
 	Name:     "kafka-user-operator",
 	Summary:  "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../../guides/tls.md#users).",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkUserOperator,
 }
 

@@ -66,7 +66,7 @@ func NeedsTopics(kafka, old *apiv1.Kafka, live *rule.Live) bool {
 
 func changesTopicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) bool {
 	return kafka.DeletionTimestamp == nil && slices.ContainsFunc(defaultsUpdatesOf(kafka, old, live), func(d defaultsUpdate) bool {
-		return slices.ContainsFunc(loss.Configs, d.isChanged)
+		return slices.ContainsFunc(loss.CleanupConfigNames, d.isChanged)
 	})
 }
 
@@ -81,9 +81,9 @@ func (d defaultsUpdate) isChanged(config string) bool {
 // from the old and new manifests. With live, it has one item for each running broker, and the defaults that the broker reports
 // take precedence over the old manifest.
 func defaultsUpdatesOf(kafka, old *apiv1.Kafka, live *rule.Live) (all []defaultsUpdate) {
-	fromManifest := effective.DefaultsOf(cmp.Or(old, kafka))
+	fromManifest := effective.DefaultsFromKafkaSpec(cmp.Or(old, kafka))
 	if live == nil {
-		return []defaultsUpdate{{fromManifest, effective.DefaultsOf(kafka)}}
+		return []defaultsUpdate{{fromManifest, effective.DefaultsFromKafkaSpec(kafka)}}
 	}
 	for _, running := range live.Defaults {
 		all = append(all, defaultsUpdate{func(config string) effective.Value {
@@ -91,24 +91,24 @@ func defaultsUpdatesOf(kafka, old *apiv1.Kafka, live *rule.Live) (all []defaults
 				return v
 			}
 			return fromManifest(config)
-		}, effective.DefaultsAfter(running, old, kafka)})
+		}, effective.DefaultsAfterUpdate(running, old, kafka)})
 	}
 	return all
 }
 
 // destructiveDefaultChanges returns the changes of topic defaults that can delete records, each with the topics that it affects.
 func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []defaultChange {
-	if !changesTopicDefaults(kafka, old, related.Live) {
+	if !changesTopicDefaults(kafka, old, related.LiveTopics) {
 		return nil
 	}
-	comparison := defaultsComparison{brokerDefaults: defaultsUpdatesOf(kafka, old, related.Live)}
+	comparison := defaultsComparison{brokerDefaults: defaultsUpdatesOf(kafka, old, related.LiveTopics)}
 	var liveConfigs map[string]observed.TopicConfigs
-	if related.Live != nil {
-		liveConfigs = related.Live.Configs
+	if related.LiveTopics != nil {
+		liveConfigs = related.LiveTopics.Configs
 	}
 	// Begin with an unnamed topic that inherits all its configs, so that a change is reported even if no topic is known.
 	comparison.addTopic("", comparison.brokerDefaults[0].before, nil, false)
-	cluster := effective.Cluster{Defaults: effective.DefaultsOf(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.Alterable}
+	cluster := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.AlterableConfigs}
 	// Protected topics get the strict check only if the manifest itself changes a default. This code runs both in the webhook
 	// and in `sluice validate`, and only that command can read the running brokers. It must not refuse a difference from those
 	// brokers, because the webhook would accept the same update.
@@ -121,12 +121,12 @@ func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, op
 			comparison.addTopic(name, mergeWithLiveConfigs(confirmedTopicConfigs(t, cluster), liveConfigs[name], true), t, true)
 		} else {
 			comparison.addTopic(name, mergeWithLiveConfigs(cluster.Of(t), liveConfigs[name],
-				cluster.Operator == effective.Sluice && topic.InEffect(t)), t, false)
+				cluster.Operator == effective.Sluice && topic.IsSpecApplied(t)), t, false)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(liveConfigs)) {
 		if !hasKafkaTopic[name] {
-			comparison.addTopic(name, effective.Observed(liveConfigs[name]), nil, false)
+			comparison.addTopic(name, effective.ValuesFromKafka(liveConfigs[name]), nil, false)
 		}
 	}
 	return comparison.changes
@@ -150,11 +150,11 @@ func protectedTopicNames(topics []apiv1.KafkaTopic) map[string]bool {
 //   - The value equals the inherited default, and Strimzi's Topic Operator applied the KafkaTopic. That operator does not write
 //     such a value (buildAlterConfigOps), so the topic follows a new default until the next periodic reconciliation.
 func confirmedTopicConfigs(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
-	values := cluster.Present(t)
-	appliedByStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && topicplan.HasReport(t)
+	values := cluster.CurrentValues(t)
+	appliedByStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.NoKnownOperator && topicplan.HasTopicStatus(t)
 	return func(config string) effective.Value {
 		switch v, inherited := values(config), cluster.Defaults(config); {
-		case !topic.InEffect(t):
+		case !topic.IsSpecApplied(t):
 			return effective.Value{Source: effective.Unmanaged}
 		case appliedByStrimzi && v.Source == effective.Own && v.Text == inherited.Text:
 			return inherited
@@ -172,7 +172,7 @@ func confirmedTopicConfigs(t *apiv1.KafkaTopic, cluster effective.Cluster) effec
 //   - The KafkaTopic sets the config, and resourceIsApplied says that its configs are known to be set on the topic.
 func mergeWithLiveConfigs(resourceConfigs effective.Values, liveConfigs observed.TopicConfigs, resourceIsApplied bool) effective.Values {
 	return func(config string) effective.Value {
-		v, reported := resourceConfigs(config), effective.Observed(liveConfigs)(config)
+		v, reported := resourceConfigs(config), effective.ValuesFromKafka(liveConfigs)(config)
 		if liveConfigs == nil || v.Source == effective.Own && (resourceIsApplied || v.Text != reported.Text) {
 			return v
 		}
@@ -227,7 +227,7 @@ func (d *defaultsComparison) addTopic(name string, values effective.Values, reso
 }
 
 func (c defaultChange) finding() rule.Finding {
-	return rule.Finding{Path: ConfigPath(cmp.Or(c.To.BrokerConfig, c.From.BrokerConfig)), Element: c.Config, Value: c.To.Text, Losses: c.losses}
+	return rule.Finding{Path: ConfigPath(cmp.Or(c.To.BrokerConfig, c.From.BrokerConfig)), DedupKey: c.Config, Value: c.To.Text, RecordLosses: c.losses}
 }
 
 // describeConsequence describes the effect of the change without the retention values, which differ between topics.
@@ -259,11 +259,11 @@ func checkDefaultChangeOnProtectedTopics(changes []defaultChange) []rule.Finding
 			continue
 		}
 		f := c.finding()
-		f.Severity, f.Forbidden = rule.Refuse, true
+		f.Severity, f.ShowAsForbiddenField = rule.Refuse, true
 		f.Message = fmt.Sprintf("%s, so %s in the protected %s: in a separate change, first set %s in spec.config there and wait until the resource is ready "+
 			"(Strimzi's Topic Operator applies only a value that differs from the default), or remove the annotation %s",
 			c.Transition(), c.describeConsequence(),
-			words.Named("KafkaTopic", slices.Sorted(slices.Values(c.protectedResources)), words.Few),
+			words.NounWithNames("KafkaTopic", slices.Sorted(slices.Values(c.protectedResources)), words.DefaultListLimit),
 			c.Config, apiv1.AnnotationDeletionPolicy)
 		found = append(found, f)
 	}

@@ -21,7 +21,7 @@ var topicHandoverRule = rule.Rule[effectOnTopics]{
 	Summary: "Strimzi's Topic Operator may manage the topics after this change. It resets the configs that Sluice has kept or left unmanaged, " +
 		"and applies the changes that Sluice holds back, which can delete records. First add the topics' values in Kafka to their `spec.config`.",
 	Needs:    rule.NeedsOldObject,
-	Clusters: rule.OfStrimzi,
+	Clusters: rule.RunByStrimzi,
 	Check:    func(e effectOnTopics) []rule.Finding { return checkHandover(e.handover) },
 }
 
@@ -49,7 +49,7 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 	}
 	h := handover{toStrimzi: effective.AssumedOperator(kafka) == effective.Strimzi, protectedByRisk: map[string][]string{},
 		unprotectedByRisk: map[string][]string{}}
-	cluster := effective.Cluster{Defaults: effective.DefaultsOf(kafka), Operator: effective.Sluice, Alterable: opts.Alterable}
+	cluster := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(kafka), Operator: effective.Sluice, Alterable: opts.AlterableConfigs}
 	protected := protectedTopicNames(related.AllTopics)
 	for i := range related.AllTopics {
 		t := &related.AllTopics[i]
@@ -71,16 +71,16 @@ func describeHandoverRisk(t *apiv1.KafkaTopic, underSluice effective.Cluster, is
 	underStrimzi.Operator = effective.Strimzi
 	// Start from the configs that the topic has under Sluice, and let Strimzi apply the same KafkaTopic. The resource does not
 	// change, so t is both its old and its new version.
-	before, after := underStrimzi.Update(underSluice.Present(t), t, t)
+	before, after := underStrimzi.Update(underSluice.CurrentValues(t), t, t)
 	changes := loss.Compare(t.ClaimedName(), before, after)
-	mayHavePendingChange := topicplan.HasReport(t) && !topicplan.ReadyNow(t)
+	mayHavePendingChange := topicplan.HasTopicStatus(t) && !topicplan.ReadyAtCurrentGeneration(t)
 	switch {
-	case !effective.MayBeManaged(t) && !t.Protected(): // no operator applies this KafkaTopic
+	case !effective.IsManageableByAnyOperator(t) && !t.Protected(): // no operator applies this KafkaTopic
 	case len(changes) > 0:
 		// The config's name may be listed in sluice.dev/unmanaged-config or sluice.dev/kept-config.
 		return fmt.Sprintf("overwrite %s, which Sluice leaves alone in %%s: first add the value that Kafka has to spec.config, and remove its name "+
 			"from any annotation that lists it", changes[0].Config)
-	case !isProtected || !effective.MayBeManaged(t): // the risks below are reported only for protected topics
+	case !isProtected || !effective.IsManageableByAnyOperator(t): // the risks below are reported only for protected topics
 	case t.DeletionTimestamp != nil:
 		return "delete the topic of %s, whose deletion is not finished: first wait until the resource is gone"
 	case !t.Managed():
@@ -107,7 +107,7 @@ func checkHandoverOfProtectedTopics(h handover) []rule.Finding {
 	}
 	found := h.findings(h.protectedByRisk, "protected KafkaTopic")
 	for i := range found {
-		found[i].Severity, found[i].Forbidden = rule.Refuse, true
+		found[i].Severity, found[i].ShowAsForbiddenField = rule.Refuse, true
 		found[i].Message += ", or remove the annotation " + apiv1.AnnotationDeletionPolicy
 	}
 	return found
@@ -120,7 +120,7 @@ func (h handover) findings(namesByRisk map[string][]string, noun string) (found 
 			"Sluice stops managing the topics, and Strimzi's Topic Operator would "
 	}
 	for _, risk := range slices.Sorted(maps.Keys(namesByRisk)) {
-		names := "the " + words.Named(noun, slices.Sorted(slices.Values(namesByRisk[risk])), words.Few)
+		names := "the " + words.NounWithNames(noun, slices.Sorted(slices.Values(namesByRisk[risk])), words.DefaultListLimit)
 		found = append(found, rule.Finding{Path: path, Message: "records can be lost: " + messageStart + fmt.Sprintf(risk, names)})
 	}
 	return found

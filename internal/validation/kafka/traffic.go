@@ -22,7 +22,7 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 	switch policy.Blocker(moves.Demotion).Cause {
 	case moves.OtherEngine: // Cruise Control, and not Sluice itself, moves the replicas
 		// The advice is to remove either this annotation or the setting that selects Cruise Control, such as spec.cruiseControl.
-		why = "Cruise Control would change them back: remove it, or " + policy.CruiseControlSetting()
+		why = "Cruise Control would change them back: remove it, or " + policy.CruiseControlSettingName()
 	case moves.NotEnabled:
 		why = `Sluice does not move the replicas of this Kafka: remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`
 	default:
@@ -31,7 +31,7 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, name := range []string{apiv1.AnnotationKeepBalanced, apiv1.AnnotationDemote} {
 		if value := in.kafka.Annotations[name]; value != "" && value != "false" {
-			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: "changes no leaders, because " + why})
+			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), DedupKey: name, Value: value, Message: "changes no leaders, because " + why})
 		}
 	}
 	return found

@@ -133,7 +133,7 @@ func checkUnsupported[T any](table []unsupportedField[T], obj T, element string,
 			effect += "; remove this field"
 		}
 		found = append(found, rule.Finding{
-			Path: path, Element: element + " " + u.path.String(), Value: fieldIsSet,
+			Path: path, DedupKey: element + " " + u.path.String(), Value: fieldIsSet,
 			Message: "not supported on clusters that Sluice runs: " + effect,
 		})
 	}
@@ -143,7 +143,7 @@ func checkUnsupported[T any](table []unsupportedField[T], obj T, element string,
 var fieldWithoutEffectRule = rule.Rule[input]{
 	Name:     "kafka-field-without-effect",
 	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkFieldWithoutEffect,
 }
 
@@ -177,7 +177,7 @@ func checkCruiseControlNotStarted(in input) []rule.Finding {
 		fix = "autoRebalance works, and all other fields here are ignored"
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: fieldIsSet,
+		Path: field.NewPath("spec", "cruiseControl"), DedupKey: "cruiseControl", Value: fieldIsSet,
 		Message: "Sluice does not start Cruise Control, and " + instead + ": " + fix,
 	}}
 }

@@ -37,7 +37,7 @@ var (
 // checkIgnoredListenerOptions warns about the listener settings that Sluice ignores. These include the settings of other listener
 // types, which Strimzi would reject.
 func checkIgnoredListenerOptions(l listener) []rule.Finding {
-	if brokerconfig.WhyClosed(l.KafkaListener) != "" {
+	if brokerconfig.WhyUnsupported(l.KafkaListener) != "" {
 		return nil
 	}
 	found := l.checkMisplacedOptions()
@@ -54,7 +54,7 @@ func checkIgnoredListenerOptions(l listener) []rule.Finding {
 var listenerBecomesUnsupportedRule = rule.Rule[input]{
 	Name:     "kafka-listener-closed",
 	Summary:  "An open listener cannot change to a type or an authentication that Sluice does not support, because its port would close. To close it, remove it.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Needs:    rule.NeedsOldObject,
 	Check:    checkListenerBecomesUnsupported,
 }
@@ -79,7 +79,7 @@ func checkListenerBecomesUnsupported(in input) []rule.Finding {
 	for _, l := range in.listeners {
 		if why := in.explainWhyNotOpened(l.KafkaListener); why != "" && (wasOpenByName[l.Name] || wasOpenByPort[l.Port]) {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: l.path, Element: l.Name, Value: l.Name, Forbidden: true,
+				Severity: rule.Refuse, Path: l.path, DedupKey: l.Name, Value: l.Name, ShowAsForbiddenField: true,
 				Message: fmt.Sprintf("the clients of listener %s would be cut off, because %s", l.Name, why),
 			})
 		}
@@ -95,5 +95,5 @@ func (in input) explainWhyNotOpened(l apiv1.KafkaListener) string {
 	if awaitsOptIn && brokerconfig.IsExternal(l) {
 		return "external listeners are still off in this cluster: also set the annotation " + apiv1.AnnotationExternalAccess + `: "true"`
 	}
-	return brokerconfig.WhyClosed(l)
+	return brokerconfig.WhyUnsupported(l)
 }

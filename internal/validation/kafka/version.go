@@ -16,8 +16,8 @@ var versionUnknownRule = rule.Rule[input]{
 	Name: "kafka-version-unknown",
 	Summary: "Sluice does not support this Kafka version. In a Strimzi cluster, the rule never refuses a version. It warns if no Strimzi release with the `v1` API " +
 		"supports the version.",
-	StopsCluster: true,
-	Check:        checkVersionUnknown,
+	BlocksPodUpdates: true,
+	Check:            checkVersionUnknown,
 }
 
 // kafka4OrNewer matches a three-part version of Kafka 4 or newer. It allows any suffix, because vendors append their name.
@@ -37,7 +37,7 @@ func checkVersionUnknown(in input) []rule.Finding {
 		f.Severity = rule.Refuse
 		// Other patch releases of the listed minor versions are supported, too.
 		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
-	case untyped.IsOld(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
+	case untyped.HasAPIVersionBeforeV1(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
 		return nil // the API version is before v1, or Kafka is 4 or newer, so the installed Strimzi may support it
 	default:
 		// The version needs all three parts, such as 4.1.0, and the installed Strimzi release has to support it.
@@ -49,8 +49,8 @@ func checkVersionUnknown(in input) []rule.Finding {
 var versionDowngradeRule = rule.Rule[input]{
 	Name:     "kafka-version-downgrade",
 	Summary:  "This Kafka version does not support the cluster's metadata version.",
-	Clusters: rule.OfSluice,
-	Needs:    rule.NeedsState,
+	Clusters: rule.RunBySluice,
+	Needs:    rule.NeedsLiveClusterState,
 	Check:    checkVersionDowngrade,
 }
 

@@ -11,7 +11,7 @@ import (
 // would not start. Unknown versions are not checked.
 func CheckDowngrade(version, metadataVersion string) error {
 	release, _, ok := configdef.ReleaseOf(version)
-	if !ok || metadataVersion == "" || release.RunsAt(metadataVersion) {
+	if !ok || metadataVersion == "" || release.SupportsMetadataVersion(metadataVersion) {
 		return nil
 	}
 	// "The previous version" is the Kafka version that the cluster had before this update.

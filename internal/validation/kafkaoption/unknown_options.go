@@ -11,9 +11,9 @@ import (
 
 // This file recognizes config names that Kafka does not have, and suggests the name that the user probably meant.
 
-// Unknown reports whether none of the Kafka versions in v has a config with this name. catalog is TopicOptions or
+// LacksConfig reports whether none of the Kafka versions in v has a config with this name. catalog is TopicOptions or
 // BrokerOptions.
-func (v Versions) Unknown(catalog configCatalog, name string) bool {
+func (v Versions) LacksConfig(catalog configCatalog, name string) bool {
 	return !slices.ContainsFunc(v.versionsForConfigNames, func(version string) bool {
 		_, ok := catalog.find(version, name)
 		return ok
@@ -24,11 +24,11 @@ func (v Versions) Unknown(catalog configCatalog, name string) bool {
 func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string {
 	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name",
 		v.versionsForConfigNames[len(v.versionsForConfigNames)-1], v.versionsForConfigNames[0], catalog.kind)
-	if v.Exact() {
+	if v.IsSingleVersion() {
 		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.versionsForConfigNames[0], catalog.kind)
 		if otherVersions := versionsWithConfig(catalog, name); len(otherVersions) > 0 {
 			// For example: "Kafka 4.3.2 has no topic option with this name, only Kafka 4.4.0 has: remove it".
-			return text + ", only Kafka " + words.List(otherVersions, words.Few) + " has: remove it"
+			return text + ", only Kafka " + words.List(otherVersions, words.DefaultListLimit) + " has: remove it"
 		}
 	}
 	if fix == "" {
@@ -37,10 +37,10 @@ func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string
 	return text + ": " + fix
 }
 
-// Fix returns advice such as "write retention.ms" for a config name that is not in catalog, or an empty string if no name is
+// AdviceForUnknownName returns advice such as "write retention.ms" for a config name that is not in catalog, or an empty string if no name is
 // similar. otherCatalog has the configs that the user may have used by mistake, such as the broker configs for a topic.
-func Fix(catalog, otherCatalog configCatalog, name string) string {
-	switch suggestion, certain := Meant(catalog, otherCatalog, name); {
+func AdviceForUnknownName(catalog, otherCatalog configCatalog, name string) string {
+	switch suggestion, certain := SuggestName(catalog, otherCatalog, name); {
 	case suggestion == "":
 		return ""
 	case certain:
@@ -50,17 +50,17 @@ func Fix(catalog, otherCatalog configCatalog, name string) string {
 	}
 }
 
-// Meant returns the config in catalog that the user probably meant by an unknown name, or an empty string if no name is
+// SuggestName returns the config in catalog that the user probably meant by an unknown name, or an empty string if no name is
 // similar. certain is true if the name is the equivalent config from otherCatalog, such as the broker's log.retention.hours for
 // the topic's retention.ms. If the two configs differ in their unit, as these do, the suggestion ends with ", in milliseconds".
-func Meant(catalog, otherCatalog configCatalog, name string) (suggestion string, certain bool) {
+func SuggestName(catalog, otherCatalog configCatalog, name string) (suggestion string, certain bool) {
 	if suggestion = equivalentConfigName(catalog, otherCatalog, name); suggestion != "" {
 		if strings.HasSuffix(suggestion, ".ms") && !strings.HasSuffix(name, ".ms") {
 			suggestion += ", in milliseconds"
 		}
 		return suggestion, true
 	}
-	suggestion, _ = words.Nearest(name, catalog.names())
+	suggestion, _ = words.NearestSpelling(name, catalog.names())
 	return suggestion, false
 }
 
@@ -78,10 +78,10 @@ func equivalentConfigName(catalog, otherCatalog configCatalog, name string) stri
 		return ""
 	}
 	var candidates []string
-	if option, ok := configdef.NewestTopic(name); ok && len(option.Synonyms) > 0 {
+	if option, ok := configdef.NewestTopicConfig(name); ok && len(option.Synonyms) > 0 {
 		candidates = append(candidates, option.Synonyms[0].Name)
 	}
-	if option, ok := configdef.TopicOfSynonym(name); ok {
+	if option, ok := configdef.TopicConfigOfSynonym(name); ok {
 		candidates = append(candidates, option.Name)
 	}
 	for _, suggestion := range candidates {
@@ -92,6 +92,6 @@ func equivalentConfigName(catalog, otherCatalog configCatalog, name string) stri
 	return ""
 }
 
-// MaxFixes limits how many unknown names of one object get a suggestion. This bounds the work, and only a few warnings are shown
+// MaxSuggestions limits how many unknown names of one object get a suggestion. This bounds the work, and only a few warnings are shown
 // anyway.
-const MaxFixes = 20
+const MaxSuggestions = 20

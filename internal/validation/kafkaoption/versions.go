@@ -18,17 +18,17 @@ type configCatalog struct {
 
 // The topic configs and the broker configs.
 var (
-	TopicOptions  = configCatalog{"topic", configdef.Topic, configdef.TopicNames}
-	BrokerOptions = configCatalog{"broker", configdef.Broker, configdef.BrokerNames}
+	TopicOptions  = configCatalog{"topic", configdef.Topic, configdef.TopicConfigNames}
+	BrokerOptions = configCatalog{"broker", configdef.Broker, configdef.BrokerConfigNames}
 )
 
 // Versions are the Kafka versions that may read the configs of an object, newest first. This is a single version if the object's
 // Kafka specifies one, and otherwise all known versions. A config is invalid only if all of these versions reject it.
 type Versions struct {
-	// Named is the version that the object's Kafka specifies, or empty if that is unknown.
-	Named string
-	// Open reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
-	Open bool
+	// SpecifiedVersion is the version that the object's Kafka specifies, or empty if that is unknown.
+	SpecifiedVersion string
+	// MayBeUnknownVersion reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
+	MayBeUnknownVersion bool
 	// Config values are checked against versionsForConfigValues, and config names are looked up in versionsForConfigNames.
 	versionsForConfigValues, versionsForConfigNames []string
 	// typesOnly limits the check of a value to its type. It is set for a Kafka version that Sluice does not know, because
@@ -46,14 +46,14 @@ var allVersions = sync.OnceValue(func() []string {
 // VersionsOf returns the versions to check configs against for a Kafka with the given version, which is empty if it is unknown.
 func VersionsOf(version string) Versions {
 	all := allVersions()
-	v := Versions{Named: version, versionsForConfigValues: all, versionsForConfigNames: all}
+	v := Versions{SpecifiedVersion: version, versionsForConfigValues: all, versionsForConfigNames: all}
 	// A version is known if Sluice has the configs of its minor version. It is exact unless it is a newer patch release than the
 	// release from which Sluice has these configs.
 	_, exact, known := configdef.ReleaseOf(version)
 	switch {
 	case version == "":
 	case !known:
-		v.typesOnly, v.Open = true, true
+		v.typesOnly, v.MayBeUnknownVersion = true, true
 	case exact:
 		v.versionsForConfigValues, v.versionsForConfigNames = []string{version}, []string{version}
 	default:
@@ -68,13 +68,13 @@ func VersionsOf(version string) Versions {
 // versions that Sluice knows.
 func DefaultVersions(apiVersion string) Versions {
 	v := VersionsOf("")
-	v.Open = apiVersion != "" && apiVersion != apiv1.GroupVersion.String()
-	v.typesOnly = v.Open
+	v.MayBeUnknownVersion = apiVersion != "" && apiVersion != apiv1.GroupVersion.String()
+	v.typesOnly = v.MayBeUnknownVersion
 	return v
 }
 
-// Exact reports whether config names are checked against a single Kafka version.
-func (v Versions) Exact() bool { return len(v.versionsForConfigNames) == 1 }
+// IsSingleVersion reports whether config names are checked against a single Kafka version.
+func (v Versions) IsSingleVersion() bool { return len(v.versionsForConfigNames) == 1 }
 
 // Check returns an error if no version accepts a value. It returns nil if any version accepts the value, or if no version has the
 // config.

@@ -9,12 +9,12 @@ import (
 )
 
 var clusterLabelMissing = rule.Rule[input]{
-	Name:           "pool-cluster-label-missing",
-	Summary:        "A node pool without the label `strimzi.io/cluster` belongs to no cluster and gets no nodes.",
-	Reads:          rule.ReadsSection,
-	StopsCluster:   true,
-	AlwaysEnforced: "removing the label removes the pool from its cluster",
-	Check:          checkClusterLabelMissing,
+	Name:                   "pool-cluster-label-missing",
+	Summary:                "A node pool without the label `strimzi.io/cluster` belongs to no cluster and gets no nodes.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "removing the label removes the pool from its cluster",
+	Check:                  checkClusterLabelMissing,
 }
 
 func checkClusterLabelMissing(in input) []rule.Finding {
@@ -34,11 +34,11 @@ var clusterLabelUnknown = rule.Rule[input]{
 }
 
 var clusterChanged = rule.Rule[input]{
-	Name:           "pool-cluster-changed",
-	Summary:        "Nodes cannot move to another cluster: their disks are formatted with the cluster's ID.",
-	Needs:          rule.NeedsState,
-	AlwaysEnforced: "the nodes would leave their cluster with their data",
-	Check:          checkClusterChanged,
+	Name:                  "pool-cluster-changed",
+	Summary:               "Nodes cannot move to another cluster: their disks are formatted with the cluster's ID.",
+	Needs:                 rule.NeedsLiveClusterState,
+	AlwaysEnforcedBecause: "the nodes would leave their cluster with their data",
+	Check:                 checkClusterChanged,
 }
 
 // checkClusterChanged refuses to move a pool to another cluster. A node keeps the cluster ID that its disks were formatted with,

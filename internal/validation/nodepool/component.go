@@ -15,9 +15,9 @@ import (
 func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	// Faults that only Strimzi rejects, such as a CPU request of zero, are just warnings if Sluice or an older Strimzi may run
 	// the cluster.
-	path, onlyWarn := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
+	path, onlyWarn := field.NewPath("spec"), kafka.SeverityOfStrimziOnlyFault(k) == rule.Warn
 	found := onlyWarnIfZeroReplicas(pool, compute.Check(compute.Container{
-		Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: onlyWarn}))
+		Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, OnlyWarnOnZeroCPUOrMemory: onlyWarn}))
 	if k.HandedOver() { // Sluice runs the cluster, and the label rules are only for Strimzi
 		return found
 	}

@@ -65,11 +65,11 @@ func (in input) currentControllers() (int64, bool) {
 // controllersChanged refuses if Sluice runs the cluster, even in the webhook's warn-only mode. If Strimzi runs the cluster, the
 // rule only warns.
 var controllersChanged = rule.Rule[input]{
-	Name:           "pool-controllers-changed",
-	Summary:        "The controllers of a running cluster cannot change. If Sluice does not run the cluster, the rule only warns.",
-	Needs:          rule.NeedsState,
-	AlwaysEnforced: "the cluster can lose its quorum and its metadata",
-	Check:          checkControllersChanged,
+	Name:                  "pool-controllers-changed",
+	Summary:               "The controllers of a running cluster cannot change. If Sluice does not run the cluster, the rule only warns.",
+	Needs:                 rule.NeedsLiveClusterState,
+	AlwaysEnforcedBecause: "the cluster can lose its quorum and its metadata",
+	Check:                 checkControllersChanged,
 }
 
 // checkControllersChanged reports a change in the number of controllers. The voters of a static quorum (controller.quorum.voters)
@@ -89,8 +89,8 @@ func checkControllersChanged(in input) []rule.Finding {
 		// While a cluster is being set up, its first pool of controllers may be applied after the Kafka already has a cluster
 		// ID. That pool must not be refused. With this flag, the finding is only a warning until the operator has reconciled
 		// the Kafka.
-		Joining: in.old == nil && !in.anotherPoolHasControllers(),
-		Message: "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
+		DependsOnOtherObject: in.old == nil && !in.anotherPoolHasControllers(),
+		Message:              "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
 	}
 	if in.old != nil && nodepool.IsController(in.old) != nodepool.IsController(in.pool) {
 		f.Path, f.Value = field.NewPath("spec", "roles"), strings.Join(in.pool.Spec.Roles, ",")
@@ -121,7 +121,7 @@ var evenControllerCount = rule.Rule[input]{
 // checkEvenControllerCount warns about an even number of controllers. A quorum needs a majority, so 4 voters tolerate one failure,
 // just as 3 voters do.
 func checkEvenControllerCount(in input) []rule.Finding {
-	if !nodepool.IsController(in.pool) || in.related.PoolsUnclear {
+	if !nodepool.IsController(in.pool) || in.related.HasPoolsOfUnknownContent {
 		return nil
 	}
 	var total int64
@@ -136,7 +136,7 @@ func checkEvenControllerCount(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: field.NewPath("spec", "replicas"), Element: strconv.FormatInt(total, 10), Value: strconv.FormatInt(total, 10),
+		Path: field.NewPath("spec", "replicas"), DedupKey: strconv.FormatInt(total, 10), Value: strconv.FormatInt(total, 10),
 		Message: fmt.Sprintf("the cluster would have %d controllers, which tolerate no more failures than %d: "+
 			"use an odd number, usually 3", total, total-1),
 	}}

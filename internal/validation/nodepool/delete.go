@@ -27,17 +27,17 @@ func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Resu
 	}
 	// A deletion has no old version (nil) and is not an update (false), so every finding is reported. A pool that is already
 	// being deleted gets none.
-	return rule.Changes(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
+	return rule.FindNewFaults(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
 		return rule.Run(deletionRules, input{pool: pool, related: related})
 	})
 }
 
 var deletionControllers = rule.Rule[input]{
-	Name:           "pool-deletion-controllers",
-	Summary:        "A node pool that provides controllers to a running cluster cannot be deleted.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "the cluster can lose its quorum and its metadata",
-	Check:          checkDeletionControllers,
+	Name:                  "pool-deletion-controllers",
+	Summary:               "A node pool that provides controllers to a running cluster cannot be deleted.",
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "the cluster can lose its quorum and its metadata",
+	Check:                 checkDeletionControllers,
 }
 
 func checkDeletionControllers(in input) []rule.Finding {
@@ -60,9 +60,9 @@ var deletionReplicas = rule.Rule[input]{
 	Summary: "Deleting the node pool would delete the replicas on its brokers. In a Strimzi cluster, Sluice refuses the deletion as long as " +
 		"the pool has brokers, even empty ones. If the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation, the " +
 		"rule only warns, but `pool-deletion-protected-topics` may still refuse.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "a deletion cannot be undone",
-	Check:          checkDeletionReplicas,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "a deletion cannot be undone",
+	Check:                 checkDeletionReplicas,
 }
 
 // checkDeletionReplicas refuses to delete a pool whose brokers may hold replicas. Strimzi checks brokers only in a scale-down
@@ -94,9 +94,9 @@ var deletionProtectedTopics = rule.Rule[input]{
 	Name: "pool-deletion-protected-topics",
 	Summary: "The `strimzi.io/skip-broker-scaledown-check` annotation does not allow deleting a node pool along with its disks while the cluster has a " +
 		"protected topic. The rule applies to ephemeral storage and to `deleteClaim: true`, unless Sluice knows that the brokers are empty.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "a deletion cannot be undone",
-	Check:          checkDeletionProtectedTopics,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "a deletion cannot be undone",
+	Check:                 checkDeletionProtectedTopics,
 }
 
 // checkDeletionProtectedTopics refuses to delete a pool together with its disks while the cluster has a topic with
@@ -121,10 +121,10 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 		howToEmpty = "remove broker from the pool's spec.roles"
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"),
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: field.NewPath("metadata", "name"),
 		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of the protected %s may be lost: to move the replicas, "+
 			"remove the annotation %s from the Kafka, and then %s; to give up the records, first remove the annotation %s "+
-			"from each protected topic", replicasAtRisk, words.Named("KafkaTopic", topics, words.Few),
+			"from each protected topic", replicasAtRisk, words.NounWithNames("KafkaTopic", topics, words.DefaultListLimit),
 			apiv1.AnnotationSkipScaleDownCheck, howToEmpty, apiv1.AnnotationDeletionPolicy),
 	}}
 }
@@ -150,9 +150,9 @@ func (in input) describeReplicasAtRisk() string {
 	case len(nonEmptyIDs) == 1:
 		return fmt.Sprintf("broker %d of this pool holds %s", nonEmptyIDs[0], words.Count(replicas, "replica"))
 	case len(nonEmptyIDs) > 1:
-		return fmt.Sprintf("%s of this pool hold %s", words.Brokers(nonEmptyIDs, words.Few), words.Count(replicas, "replica"))
+		return fmt.Sprintf("%s of this pool hold %s", words.Brokers(nonEmptyIDs, words.DefaultListLimit), words.Count(replicas, "replica"))
 	case len(unknownIDs) > 0:
-		return words.Brokers(unknownIDs, words.Few) + " of this pool may hold replicas"
+		return words.Brokers(unknownIDs, words.DefaultListLimit) + " of this pool may hold replicas"
 	}
 	return ""
 }
@@ -169,5 +169,5 @@ func (in input) replicasOn(id int32) (count int64, isCurrent bool) {
 	}
 	b, registered := clusterFacts.Broker(id)
 	count, counted := b.ReplicaCount()
-	return count, in.related.Observed != nil && clusterFacts.UnobservedSince == nil && (counted || !registered)
+	return count, in.related.SluiceClusterFacts != nil && clusterFacts.UnobservedSince == nil && (counted || !registered)
 }

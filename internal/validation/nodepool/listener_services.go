@@ -18,12 +18,12 @@ var listenerServices = rule.Rule[input]{
 
 // checkListenerServices warns if this change of a pool causes a new problem with the Services of the Kafka's external
 // listeners. An example is a new broker whose load balancer lacks an annotation that the other load balancers have. If the pool
-// and the Kafka are validated from the same manifests (SameSource), the warnings are reported for the Kafka instead.
+// and the Kafka are validated from the same manifests (FromSameManifests), the warnings are reported for the Kafka instead.
 func checkListenerServices(in input) []rule.Finding {
 	k := in.related.Kafka
 	// For an update, the rules run a second time with the old pool as both in.pool and in.old, to find its existing faults.
 	// That run is skipped, because this function compares with the old pool itself.
-	if k == nil || in.related.PoolsUnclear || in.related.SameSource || in.pool == in.old {
+	if k == nil || in.related.HasPoolsOfUnknownContent || in.related.FromSameManifests || in.pool == in.old {
 		return nil
 	}
 	updatedPool := *in.pool
@@ -44,7 +44,7 @@ func checkListenerServices(in input) []rule.Finding {
 	}
 	oldFindings := kafka.CheckListenerServices(k, pools, &in.related)
 	found = slices.DeleteFunc(found, func(f rule.Finding) bool {
-		return slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.Element == f.Element && b.Value == f.Value })
+		return slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.DedupKey == f.DedupKey && b.Value == f.Value })
 	})
 	for i, f := range found {
 		found[i].Path, found[i].Message = path, fmt.Sprintf("%s of the Kafka: %s", f.Path, f.Message)

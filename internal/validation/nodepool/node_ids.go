@@ -11,12 +11,12 @@ import (
 )
 
 var nodeIDsUnreadable = rule.Rule[input]{
-	Name:           "pool-node-ids-unreadable",
-	Summary:        "`strimzi.io/next-node-ids` and `strimzi.io/remove-node-ids` must be lists of node IDs and ranges.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "a scale-down would remove the wrong brokers",
-	Check:          checkNodeIDsUnreadable,
+	Name:                   "pool-node-ids-unreadable",
+	Summary:                "`strimzi.io/next-node-ids` and `strimzi.io/remove-node-ids` must be lists of node IDs and ranges.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "a scale-down would remove the wrong brokers",
+	Check:                  checkNodeIDsUnreadable,
 }
 
 func checkNodeIDsUnreadable(in input) []rule.Finding {
@@ -25,7 +25,7 @@ func checkNodeIDsUnreadable(in input) []rule.Finding {
 		text := in.pool.Annotations[key]
 		if _, err := nodepool.ParseIDs(text); err != nil {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: rule.AnnotationPath(key), Element: key, Value: text,
+				Severity: rule.Refuse, Path: rule.AnnotationPath(key), DedupKey: key, Value: text,
 				Message: err.Error() + "; list IDs and ranges, as in [0, 1, 10-20]",
 			})
 		}
@@ -36,7 +36,7 @@ func checkNodeIDsUnreadable(in input) []rule.Finding {
 var removeNodeIDsLeftOver = rule.Rule[input]{
 	Name:    "pool-remove-node-ids-used",
 	Summary: "`strimzi.io/remove-node-ids` is still set after an earlier scale-down, and its IDs match brokers that the next scale-down would remove.",
-	Needs:   rule.NeedsState,
+	Needs:   rule.NeedsLiveClusterState,
 	Check:   checkRemoveNodeIDsLeftOver,
 }
 
@@ -55,9 +55,9 @@ func checkRemoveNodeIDsLeftOver(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(selectedIDs, words.Few),
+		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(selectedIDs, words.DefaultListLimit),
 		Message: fmt.Sprintf("still set, and selects %s. Remove it after the scale-down: %s",
-			words.Brokers(selectedIDs, words.Few),
+			words.Brokers(selectedIDs, words.DefaultListLimit),
 			words.Kubectl("annotate", "kafkanodepool", []string{in.pool.Name}, in.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-")),
 	}}
 }

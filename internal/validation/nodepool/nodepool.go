@@ -59,11 +59,11 @@ var rules = []rule.Rule[input]{
 }
 
 // Validate returns the findings for a node pool; old is nil on creation. Rules that compare the pool with its Kafka refuse only
-// if the Kafka has been reconciled (see rule.Settled), or if both come from the same manifests. Otherwise they warn, because a
+// if the Kafka has been reconciled (see rule.IsKafkaReconciled), or if both come from the same manifests. Otherwise they warn, because a
 // matching change of the other resource may still follow.
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
-	allObjectsApplied := rule.Settled(related.Kafka) || related.SameSource
-	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
+	allObjectsApplied := rule.IsKafkaReconciled(related.Kafka) || related.FromSameManifests
+	return rule.FindNewFaults(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
 		in := input{pool: pool, old: old, related: related, opts: opts}
 		in.removal = in.findRemoval()
 		found := rule.Run(rules, in)
@@ -71,7 +71,7 @@ func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Op
 		found = append(found, checkNodeTemplate(pool, related.Kafka, opts)...)
 		found = append(found, volumes.CheckPool(pool, related)...)
 		found = append(found, pause.Check(pool.Annotations)...)
-		return rule.Settle(found, allObjectsApplied)
+		return rule.DowngradeCrossObjectRefusals(found, allObjectsApplied)
 	})
 }
 

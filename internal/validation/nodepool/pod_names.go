@@ -19,11 +19,11 @@ func PodPrefix(pool *apiv1.KafkaNodePool) string {
 }
 
 var podNamesTaken = rule.Rule[input]{
-	Name:           "pool-pod-names-taken",
-	Summary:        "The pool's pods would have the names of another cluster's pods. Pods are named `<cluster>-<pool>-<node ID>`.",
-	StopsCluster:   true,
-	AlwaysEnforced: "the pool would take over another cluster's pods and PVCs",
-	Check:          checkPodNamesTaken,
+	Name:                  "pool-pod-names-taken",
+	Summary:               "The pool's pods would have the names of another cluster's pods. Pods are named `<cluster>-<pool>-<node ID>`.",
+	BlocksPodUpdates:      true,
+	AlwaysEnforcedBecause: "the pool would take over another cluster's pods and PVCs",
+	Check:                 checkPodNamesTaken,
 }
 
 // checkPodNamesTaken refuses a pool whose pod names collide with those of another cluster. For example, the pool eu-brokers of
@@ -33,14 +33,14 @@ func checkPodNamesTaken(in input) []rule.Finding {
 	if prefix == "" {
 		return nil
 	}
-	for i := range in.related.SamePodNames {
-		other := &in.related.SamePodNames[i]
+	for i := range in.related.PoolsWithSamePodPrefix {
+		other := &in.related.PoolsWithSamePodPrefix[i]
 		cluster := other.Labels[apiv1.LabelCluster]
 		if cluster == in.pool.Labels[apiv1.LabelCluster] || PodPrefix(other) != prefix || other.DeletionTimestamp != nil {
 			continue
 		}
 		return []rule.Finding{{
-			Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Element: cluster, Value: in.pool.Name,
+			Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), DedupKey: cluster, Value: in.pool.Name,
 			Message: fmt.Sprintf("its pods would have the same names as those of pool %s of Kafka %s, such as %s-0: give this pool another name",
 				other.Name, cluster, prefix),
 		}}

@@ -17,7 +17,7 @@ import (
 var fieldWithoutEffect = rule.Rule[input]{
 	Name:     "pool-field-without-effect",
 	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkFieldWithoutEffect,
 }
 
@@ -31,11 +31,11 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 // fieldInvalid reports each field from which Sluice cannot build a valid Kubernetes object. The rule's released name calls such
 // a field unreadable.
 var fieldInvalid = rule.Rule[input]{
-	Name:         "pool-field-unreadable",
-	Summary:      "Kubernetes would reject what Sluice creates from this field.",
-	Clusters:     rule.OfSluice,
-	StopsCluster: true,
-	Check:        checkFieldInvalid,
+	Name:             "pool-field-unreadable",
+	Summary:          "Kubernetes would reject what Sluice creates from this field.",
+	Clusters:         rule.RunBySluice,
+	BlocksPodUpdates: true,
+	Check:            checkFieldInvalid,
 }
 
 func checkFieldInvalid(in input) []rule.Finding {
@@ -46,12 +46,12 @@ func checkFieldInvalid(in input) []rule.Finding {
 }
 
 var podSecurity = rule.Rule[input]{
-	Name:           "pool-pod-security",
-	Summary:        "The pool's pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
-	Clusters:       rule.OfSluice,
-	StopsCluster:   true,
-	AlwaysEnforced: "a privileged pod can take over its node",
-	Check:          checkPodSecurity,
+	Name:                  "pool-pod-security",
+	Summary:               "The pool's pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
+	Clusters:              rule.RunBySluice,
+	BlocksPodUpdates:      true,
+	AlwaysEnforcedBecause: "a privileged pod can take over its node",
+	Check:                 checkPodSecurity,
 }
 
 func checkPodSecurity(in input) []rule.Finding {

@@ -11,18 +11,18 @@ import (
 )
 
 var strimziRejectsKafka = rule.Rule[input]{
-	Name:  kafka.RulePoolsRejected, // the rule's summary and properties are in package kafka
+	Name:  kafka.RuleStrimziRejectsKafkaWithPools, // the rule's summary and properties are in package kafka
 	Check: checkStrimziRejectsKafka,
 }
 
 // checkStrimziRejectsKafka warns if this change of a pool makes Strimzi reject the running Kafka. It does not refuse, because a
-// matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests (SameSource), the finding is
+// matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests (FromSameManifests), the finding is
 // reported for the Kafka instead.
 func checkStrimziRejectsKafka(in input) []rule.Finding {
 	k := in.related.Kafka
 	// The rule needs a Kafka that Strimzi runs (HandedOver means that Sluice runs it) and has reconciled, and it needs to know
 	// all of that Kafka's pools.
-	if !rule.Settled(k) || k.HandedOver() || in.related.PoolsUnclear || in.related.SameSource {
+	if !rule.IsKafkaReconciled(k) || k.HandedOver() || in.related.HasPoolsOfUnknownContent || in.related.FromSameManifests {
 		return nil
 	}
 	pools := in.related.PoolsWith(in.pool)
@@ -38,9 +38,9 @@ func checkStrimziRejectsKafka(in input) []rule.Finding {
 	oldFindings := kafka.CheckPools(k, pools)
 	var found []rule.Finding
 	for _, f := range newFindings {
-		if !slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.Element == f.Element }) {
+		if !slices.ContainsFunc(oldFindings, func(b rule.Finding) bool { return b.DedupKey == f.DedupKey }) {
 			found = append(found, rule.Finding{
-				Path: field.NewPath("spec"), Element: f.Element, Value: f.Value,
+				Path: field.NewPath("spec"), DedupKey: f.DedupKey, Value: f.Value,
 				Message: fmt.Sprintf("Strimzi will reject Kafka %s: %s: %s", k.Name, f.Path, f.Message),
 			})
 		}

@@ -39,7 +39,7 @@ func (in input) whyVolumeContentsUnknown() string {
 	ids, clusterFacts := nodepool.ValidIDs(in.poolStatus().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
 	switch {
-	case len(ids) == 0 && (replicas == 0 || in.related.Observed != nil):
+	case len(ids) == 0 && (replicas == 0 || in.related.SluiceClusterFacts != nil):
 		return ""
 	case clusterFacts == nil:
 		return "Sluice has not observed this cluster"
@@ -60,16 +60,16 @@ func (in input) whyVolumeContentsUnknown() string {
 // That can happen in a cluster that Strimzi runs, because Strimzi does not check a volume before removing it. Sluice's cluster
 // controller checks again, and waits until the volume is empty.
 func (in input) mayRefillBeforeRemoval() bool {
-	return in.related.Monitored != nil && len(in.poolStatus().NodeIDs) > 0
+	return in.related.StrimziClusterFacts != nil && len(in.poolStatus().NodeIDs) > 0
 }
 
 var volumesReplaced = rule.Rule[input]{
 	Name: "pool-volumes-replaced",
 	Summary: "The update keeps none of the existing JBOD volume IDs, so the nodes would start with empty disks. If Sluice runs the cluster and knows " +
 		"what the volumes hold, `pool-volume-holds-replicas` applies instead.",
-	Needs:          rule.NeedsOldObject,
-	AlwaysEnforced: "nodes would start with empty disks",
-	Check:          checkVolumesReplaced,
+	Needs:                 rule.NeedsOldObject,
+	AlwaysEnforcedBecause: "nodes would start with empty disks",
+	Check:                 checkVolumesReplaced,
 }
 
 // checkVolumesReplaced refuses an update that keeps none of the volume IDs. A PVC's name contains its volume ID, and Strimzi adds
@@ -81,7 +81,7 @@ func checkVolumesReplaced(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: storagePath().Child("volumes"), Element: removed[0].key, Value: "without " + removed[0].key,
+		Severity: rule.Refuse, Path: storagePath().Child("volumes"), DedupKey: removed[0].key, Value: "without " + removed[0].key,
 		Message: fmt.Sprintf("no volume keeps its ID, so the nodes would start with empty disks: put volume %d back, and remove it once its data is on the new ones "+
 			"(docs/guides/other-disks.md)", removed[0].id),
 	}}
@@ -91,9 +91,9 @@ var volumeHoldsReplicas = rule.Rule[input]{
 	Name: "pool-volume-holds-replicas",
 	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, the rule only warns. In a " +
 		"Strimzi cluster, it also warns about an empty volume, which can get new replicas until its broker has restarted.",
-	Needs:          rule.NeedsOldObject,
-	AlwaysEnforced: "the replicas would be lost",
-	Check:          checkVolumeHoldsReplicas,
+	Needs:                 rule.NeedsOldObject,
+	AlwaysEnforcedBecause: "the replicas would be lost",
+	Check:                 checkVolumeHoldsReplicas,
 }
 
 // checkVolumeHoldsReplicas reports each removed volume that holds or may hold replicas, because they would be lost with it.
@@ -105,13 +105,13 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 	contents, whyUnknown := in.contentsByVolumeID(), in.whyVolumeContentsUnknown()
 	var found []rule.Finding
 	for _, v := range removed {
-		f := rule.Finding{Path: storagePath().Child("volumes"), Element: v.key, Value: "without " + v.key}
+		f := rule.Finding{Path: storagePath().Child("volumes"), DedupKey: v.key, Value: "without " + v.key}
 		switch content := contents[v.id]; {
 		case content.replicas > 0:
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
-				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.Few), in.describeHowToEmptyVolume())
-		case in.related.Observed == nil && in.hasControllerMetadata(v): // Sluice is not known to run the cluster
+				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.DefaultListLimit), in.describeHowToEmptyVolume())
+		case in.related.SluiceClusterFacts == nil && in.hasControllerMetadata(v): // Sluice is not known to run the cluster
 			f.Message = fmt.Sprintf("volume %d has the controllers' metadata log, which would be lost, as would any replicas: "+
 				"put it back, unless it has no replicas and each controller can fetch the log from a healthy quorum of others", v.id)
 		case whyUnknown != "":
@@ -129,7 +129,7 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 }
 
 func (in input) describeHowToEmptyVolume() string {
-	if in.related.Monitored != nil {
+	if in.related.StrimziClusterFacts != nil {
 		return "sluice rebalance --remove-disks (docs/guides/other-disks.md); Sluice sees the empty volume within a minute or two"
 	}
 	return "a KafkaRebalance of mode " + apiv1.ModeRemoveDisks

@@ -9,12 +9,12 @@ import (
 )
 
 var replicasNegative = rule.Rule[input]{
-	Name:           "pool-replicas-negative",
-	Summary:        "The number of nodes cannot be negative.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "all brokers in the pool could be drained",
-	Check:          checkReplicasNegative,
+	Name:                   "pool-replicas-negative",
+	Summary:                "The number of nodes cannot be negative.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "all brokers in the pool could be drained",
+	Check:                  checkReplicasNegative,
 }
 
 func checkReplicasNegative(in input) []rule.Finding {

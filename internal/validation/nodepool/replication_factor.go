@@ -23,7 +23,7 @@ var replicationFactor = rule.Rule[input]{
 // update cannot have caused the fault, so the fault is left to the validation of the Kafka.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
-	if k == nil || in.related.PoolsUnclear {
+	if k == nil || in.related.HasPoolsOfUnknownContent {
 		return nil
 	}
 	brokers, ok := nodepool.DesiredBrokers(in.related.PoolsWith(in.pool))

@@ -9,12 +9,12 @@ import (
 )
 
 var roleMissing = rule.Rule[input]{
-	Name:           "pool-role-missing",
-	Summary:        "A node pool needs at least one role.",
-	Reads:          rule.ReadsSection,
-	StopsCluster:   true,
-	AlwaysEnforced: "all brokers in the pool could be drained",
-	Check:          checkRoleMissing,
+	Name:                   "pool-role-missing",
+	Summary:                "A node pool needs at least one role.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "all brokers in the pool could be drained",
+	Check:                  checkRoleMissing,
 }
 
 func checkRoleMissing(in input) []rule.Finding {
@@ -28,12 +28,12 @@ func checkRoleMissing(in input) []rule.Finding {
 }
 
 var roleUnknown = rule.Rule[input]{
-	Name:           "pool-role-unknown",
-	Summary:        "A role must be `broker` or `controller`.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "all brokers in the pool could be drained",
-	Check:          checkRoleUnknown,
+	Name:                   "pool-role-unknown",
+	Summary:                "A role must be `broker` or `controller`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "all brokers in the pool could be drained",
+	Check:                  checkRoleUnknown,
 }
 
 func checkRoleUnknown(in input) []rule.Finding {

@@ -30,7 +30,7 @@ func (in input) assignNodeIDs() (pools []*apiv1.KafkaNodePool, idsByPool map[str
 	hasBrokersNow := func(p *apiv1.KafkaNodePool) bool {
 		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.wasBroker()
 	}
-	return pools, in.related.Assign(pools, hasBrokersNow)
+	return pools, in.related.PredictNodeIDs(pools, hasBrokersNow)
 }
 
 // scalesDown reports whether this update lowers the number of brokers of the pool.
@@ -78,7 +78,7 @@ func checkScaleDown(in input) []rule.Finding {
 // describeBrokerRemoval returns the text of the warning about brokers that leave the cluster or lose their role, including what
 // happens to their replicas. action follows the words "broker 3 would", as in "leave the cluster".
 func (in input) describeBrokerRemoval(ids []int32, action string) string {
-	text, onceEmpty := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), action), "that waits until they are known to hold no replicas"
+	text, onceEmpty := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.DefaultListLimit), action), "that waits until they are known to hold no replicas"
 	if len(ids) == 1 {
 		onceEmpty = "that waits until it is known to hold no replicas"
 	}
@@ -140,21 +140,21 @@ func (in input) describeReplicasOn(ids []int32) (text string, replicas int64, kn
 func describeDrainInStrimziCluster(k *apiv1.Kafka, brokerCount int) string {
 	policy := moves.PolicyOf(k)
 	// SluiceBesideStrimzi means that Strimzi runs the cluster, and Sluice moves its replicas.
-	if k == nil || policy.Owner() != moves.SluiceBesideStrimzi {
+	if k == nil || policy.RebalanceOwner() != moves.SluiceBesideStrimzi {
 		return ""
 	}
 	them := "them"
 	if brokerCount == 1 {
 		them = "it"
 	}
-	blocker := policy.Draining()
+	blocker := policy.ScaleDownBlocker()
 	switch {
 	case blocker.Cause == moves.OtherEngine:
 		return ""
 	case skipsScaleDownCheck(k):
 		return fmt.Sprintf("Strimzi does not wait for Sluice to empty %s, so replicas can be lost: remove %s from the Kafka", them, apiv1.AnnotationSkipScaleDownCheck)
 	case blocker.Blocks():
-		return blocker.Explain("Sluice cannot empty " + them)
+		return blocker.MessageWithEffect("Sluice cannot empty " + them)
 	}
 	return "Sluice empties " + them + " first"
 }
@@ -180,7 +180,7 @@ var scaleDownNeverEnds = rule.Rule[input]{
 	Name: "pool-scale-down-never-ends",
 	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. In a Strimzi cluster, the " +
 		"rule only warns if the pool loses all its brokers, because the pool that replaces it may follow in the same apply.",
-	Needs: rule.NeedsState,
+	Needs: rule.NeedsLiveClusterState,
 	Check: checkScaleDownNeverEnds,
 }
 
@@ -196,12 +196,12 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 		return nil
 	}
 	f := in.newRemovalWarning()
-	f.Severity, f.Element = rule.Refuse, highest.Topic
+	f.Severity, f.DedupKey = rule.Refuse, highest.Topic
 	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
 		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor",
 		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor)
 	// In a Strimzi cluster, only warn if the pool loses all its brokers, because a pool that replaces it may be applied next.
-	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.Observed == nil && (newCount == 0 || in.losesBrokerRole()) {
+	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.SluiceClusterFacts == nil && (newCount == 0 || in.losesBrokerRole()) {
 		f.Severity = rule.Warn
 	}
 	return []rule.Finding{f}
@@ -223,7 +223,7 @@ func (in input) newRemovalWarning() rule.Finding {
 // as remaining.
 func (in input) countRemainingBrokers() int64 {
 	drain := in.removal.drain
-	count := len(drain.NewDisks) // one entry for each broker that is being added
+	count := len(drain.CapacityOfNewBrokers) // one entry for each broker that is being added
 	for _, b := range in.related.Facts().Brokers {
 		if !drain.Leaving[b.ID] {
 			count++

@@ -55,7 +55,7 @@ func (in input) findRemoval() (r brokerRemoval) {
 
 // clusterDrain returns the brokers that leave and join in all pools, because a single drain handles the whole cluster.
 func (in input) clusterDrain(pools []*apiv1.KafkaNodePool, assignments map[string]nodepool.Assignment) facts.Drain {
-	drain := facts.Drain{Leaving: map[int32]bool{}, NewDisks: map[int32]int64{}, DiskLimit: 1}
+	drain := facts.Drain{Leaving: map[int32]bool{}, CapacityOfNewBrokers: map[int32]int64{}, DiskLimit: 1}
 	if policy := moves.PolicyOf(in.related.Kafka); !policy.UsesCruiseControl() {
 		limit, _ := policy.DiskLimit()
 		drain.DiskLimit = cmp.Or(limit, placement.DefaultDiskLimit)
@@ -63,7 +63,7 @@ func (in input) clusterDrain(pools []*apiv1.KafkaNodePool, assignments map[strin
 	registered := in.related.Facts().IDs()
 	for _, p := range pools {
 		a := assignments[p.Name]
-		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {
+		for _, id := range slices.Concat(a.Removed, a.LosingBrokerRole) {
 			drain.Leaving[id] = true
 		}
 		if !nodepool.IsBroker(p) {
@@ -72,7 +72,7 @@ func (in input) clusterDrain(pools []*apiv1.KafkaNodePool, assignments map[strin
 		capacity := requestedCapacity(p)
 		for _, id := range a.Desired {
 			if !registered[id] {
-				drain.NewDisks[id] = capacity
+				drain.CapacityOfNewBrokers[id] = capacity
 			}
 		}
 	}
@@ -108,7 +108,7 @@ func (in input) describeDrainCost() (text string) {
 	switch unmeasured := destinations[0].Unmeasured; {
 	case found && fullest.Usage() > limit:
 	case len(unmeasured) > 0:
-		text += "; the free space of " + words.Brokers(unmeasured, words.Few) + " is not known"
+		text += "; the free space of " + words.Brokers(unmeasured, words.DefaultListLimit) + " is not known"
 	default:
 		text += fmt.Sprintf("; %s would be %.0f%% full", describeDisks(fullest), 100*fullest.Usage())
 	}
@@ -121,7 +121,7 @@ func (in input) minDrainDuration(destinations []facts.Destination) (minDuration 
 	policy := moves.PolicyOf(in.related.Kafka)
 	var throttle int64
 	switch {
-	case policy.Owner() == moves.SluiceBesideStrimzi && !policy.UsesCruiseControl():
+	case policy.RebalanceOwner() == moves.SluiceBesideStrimzi && !policy.UsesCruiseControl():
 		// Strimzi runs the cluster and Sluice moves the replicas, at the throttle in the Kafka's annotations.
 		values, _ := kafkaannotations.Parse(policy.Kafka.Annotations)
 		throttle = values.Throttle
@@ -130,7 +130,7 @@ func (in input) minDrainDuration(destinations []facts.Destination) (minDuration 
 		throttle = in.related.DrainTemplate.Spec.ReplicationThrottle
 	}
 	// There is no estimate if Cruise Control moves the replicas without a known throttle, or if Sluice may not move them.
-	if policy.UsesCruiseControl() && throttle <= 0 || !policy.UsesCruiseControl() && policy.Draining().Blocks() {
+	if policy.UsesCruiseControl() && throttle <= 0 || !policy.UsesCruiseControl() && policy.ScaleDownBlocker().Blocks() {
 		return 0, 0
 	}
 	for _, d := range destinations {
@@ -172,7 +172,7 @@ var scaleDownFillsDisks = rule.Rule[input]{
 	Name: "pool-scale-down-fills-disks",
 	Summary: "The replicas of the leaving brokers do not fit below the disk limit, in the cluster or in one rack. The rule only warns, because " +
 		"more brokers may follow in the same apply.",
-	Needs: rule.NeedsState,
+	Needs: rule.NeedsLiveClusterState,
 	Check: checkScaleDownFillsDisks,
 }
 

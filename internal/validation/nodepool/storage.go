@@ -65,12 +65,12 @@ func storageType(p *apiv1.KafkaNodePool) string {
 }
 
 var storageTypeUnknown = rule.Rule[input]{
-	Name:           "pool-storage-type-unknown",
-	Summary:        "The storage type must be `ephemeral`, `persistent-claim` or `jbod`.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "the type cannot be corrected later",
-	Check:          checkStorageTypeUnknown,
+	Name:                   "pool-storage-type-unknown",
+	Summary:                "The storage type must be `ephemeral`, `persistent-claim` or `jbod`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "the type cannot be corrected later",
+	Check:                  checkStorageTypeUnknown,
 }
 
 func checkStorageTypeUnknown(in input) []rule.Finding {
@@ -86,11 +86,11 @@ func checkStorageTypeUnknown(in input) []rule.Finding {
 }
 
 var volumeIDMissing = rule.Rule[input]{
-	Name:         "pool-volume-id-missing",
-	Summary:      "A JBOD volume needs an ID. If the ID is missing, Strimzi rejects the cluster, whereas Sluice omits the disk.",
-	Reads:        rule.ReadsSection,
-	StopsCluster: false, // the nodes still run, because Sluice omits a volume without an ID
-	Check:        checkVolumeIDMissing,
+	Name:                   "pool-volume-id-missing",
+	Summary:                "A JBOD volume needs an ID. If the ID is missing, Strimzi rejects the cluster, whereas Sluice omits the disk.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       false, // the nodes still run, because Sluice omits a volume without an ID
+	Check:                  checkVolumeIDMissing,
 }
 
 // checkVolumeIDMissing refuses the first JBOD volume that has no ID. The rule pool-volume-id-duplicate reports any further volumes
@@ -108,12 +108,12 @@ func checkVolumeIDMissing(in input) []rule.Finding {
 }
 
 var volumeIDDuplicate = rule.Rule[input]{
-	Name:           "pool-volume-id-duplicate",
-	Summary:        "Two JBOD volumes have the same ID.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "two volumes would share one disk",
-	Check:          checkVolumeIDDuplicate,
+	Name:                   "pool-volume-id-duplicate",
+	Summary:                "Two JBOD volumes have the same ID.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "two volumes would share one disk",
+	Check:                  checkVolumeIDDuplicate,
 }
 
 func checkVolumeIDDuplicate(in input) []rule.Finding {
@@ -125,7 +125,7 @@ func checkVolumeIDDuplicate(in input) []rule.Finding {
 	for _, v := range volumesOf(in.pool) {
 		if seen[v.key] {
 			f := rule.Finding{
-				Severity: rule.Refuse, Path: v.path.Child("id"), Element: v.key, Value: strconv.FormatInt(v.id, 10),
+				Severity: rule.Refuse, Path: v.path.Child("id"), DedupKey: v.key, Value: strconv.FormatInt(v.id, 10),
 				Message: "another volume has this ID: give each volume its own",
 			}
 			if v.ID == nil {
@@ -140,11 +140,11 @@ func checkVolumeIDDuplicate(in input) []rule.Finding {
 }
 
 var storageTypeChanged = rule.Rule[input]{
-	Name:           "pool-storage-type-changed",
-	Summary:        "The storage type cannot be changed or removed, because the data would not be migrated.",
-	Needs:          rule.NeedsOldObject,
-	AlwaysEnforced: "nodes would start with empty disks",
-	Check:          checkStorageTypeChanged,
+	Name:                  "pool-storage-type-changed",
+	Summary:               "The storage type cannot be changed or removed, because the data would not be migrated.",
+	Needs:                 rule.NeedsOldObject,
+	AlwaysEnforcedBecause: "nodes would start with empty disks",
+	Check:                 checkStorageTypeChanged,
 }
 
 // checkStorageTypeChanged refuses a new storage type, because the data would stay on the old disks.
@@ -173,9 +173,9 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 // refuseTypeChange returns the refusal of a changed storage type. Removing the type is refused too, because the next update
 // could then set any type.
 func (in input) refuseTypeChange(storage *field.Path, element, oldType, newType string) rule.Finding {
-	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: newType}
+	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), DedupKey: element, Value: newType}
 	f.Message = fmt.Sprintf("the storage type cannot change from %s to %s, because the data would not move along: "+
-		"set it back; %s", oldType, newType, nodepool.AdviceForOtherDisks(in.old))
+		"set it back; %s", oldType, newType, nodepool.AdviceForReplacingDisks(in.old))
 	if newType == "" {
 		f.Message = "the storage type cannot be removed: set it back to " + oldType
 	}
@@ -208,8 +208,8 @@ func checkStorageShrinks(in input) []rule.Finding {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size,
-			Message: fmt.Sprintf("cannot be decreased: set %s or more; %s", old.Size, nodepool.AdviceForOtherDisks(in.old)),
+			Severity: rule.Refuse, Path: v.path.Child("size"), DedupKey: v.key, Value: v.Size,
+			Message: fmt.Sprintf("cannot be decreased: set %s or more; %s", old.Size, nodepool.AdviceForReplacingDisks(in.old)),
 		})
 	}
 	return found
@@ -234,12 +234,12 @@ func checkStorageClassChanged(in input) []rule.Finding {
 	if in.related.Kafka.HandedOver() {
 		message = "existing disks keep their storage class, and only new nodes get this one; "
 	}
-	message += nodepool.AdviceForOtherDisks(in.old)
+	message += nodepool.AdviceForReplacingDisks(in.old)
 	var found []rule.Finding
 	oldVolumes := volumesByKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
 		if old, ok := oldVolumes[v.key]; ok && v.Type == apiv1.StoragePersistentClaim && old.Type == v.Type && old.Class != v.Class {
-			found = append(found, rule.Finding{Path: v.path.Child("class"), Element: v.key, Value: v.Class, Message: message})
+			found = append(found, rule.Finding{Path: v.path.Child("class"), DedupKey: v.key, Value: v.Class, Message: message})
 		}
 	}
 	return found

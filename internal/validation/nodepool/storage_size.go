@@ -8,12 +8,12 @@ import (
 )
 
 var storageSize = rule.Rule[input]{
-	Name:         "pool-storage-size",
-	Summary:      "The size of a PVC must be a valid Kubernetes quantity, such as `100Gi`.",
-	Clusters:     rule.OfStrimzi,
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkStorageSize,
+	Name:                   "pool-storage-size",
+	Summary:                "The size of a PVC must be a valid Kubernetes quantity, such as `100Gi`.",
+	Clusters:               rule.RunByStrimzi,
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkStorageSize,
 }
 
 // checkStorageSize refuses a persistent volume whose size is missing or is not a Kubernetes quantity. It skips clusters that
@@ -28,7 +28,7 @@ func checkStorageSize(in input) []rule.Finding {
 			continue // not a PVC, or the real fault is a missing "type: jbod", which the rule pool-jbod-volumes reports
 		}
 		// v.key, such as "id 1", identifies the volume even if an update reorders the list.
-		f := rule.Finding{Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size}
+		f := rule.Finding{Severity: rule.Refuse, Path: v.path.Child("size"), DedupKey: v.key, Value: v.Size}
 		if v.Size == "" {
 			f.Message = "a persistent volume needs a size, such as 100Gi"
 		} else if _, err := resource.ParseQuantity(v.Size); err != nil {
@@ -42,12 +42,12 @@ func checkStorageSize(in input) []rule.Finding {
 }
 
 var jbodVolumes = rule.Rule[input]{
-	Name:           "pool-jbod-volumes",
-	Summary:        "Storage of type `jbod` needs `volumes`, and other types ignore them.",
-	Reads:          rule.ReadsSection,
-	StopsCluster:   false, // the fault blocks only this pool's nodes, so other pods may still be updated
-	AlwaysEnforced: "nodes would lose all their volumes",
-	Check:          checkJBODVolumes,
+	Name:                   "pool-jbod-volumes",
+	Summary:                "Storage of type `jbod` needs `volumes`, and other types ignore them.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       false, // the fault blocks only this pool's nodes, so other pods may still be updated
+	AlwaysEnforcedBecause:  "nodes would lose all their volumes",
+	Check:                  checkJBODVolumes,
 }
 
 func checkJBODVolumes(in input) []rule.Finding {

@@ -10,17 +10,17 @@ import (
 )
 
 var rules = []rule.Rule[map[string]string]{{
-	Name:    "pause-annotation-value",
-	Summary: "`strimzi.io/pause-reconciliation` must be `true` or `false` (case-insensitive). Other values do not pause reconciliation.",
-	Reads:   rule.ReadsValue,
+	Name:                   "pause-annotation-value",
+	Summary:                "`strimzi.io/pause-reconciliation` must be `true` or `false` (case-insensitive). Other values do not pause reconciliation.",
+	ChecksPartialManifests: rule.IncludingPatches,
 	Check: func(annotations map[string]string) []rule.Finding {
-		return rule.CheckChoices(annotations, []rule.Choice{Choice}, strings.EqualFold)
+		return rule.CheckEnumAnnotations(annotations, []rule.EnumAnnotation{AllowedValues}, strings.EqualFold)
 	},
 }}
 
-// Choice lists the allowed values of strimzi.io/pause-reconciliation, and says what effect any other value has. It is exported
+// AllowedValues lists the allowed values of strimzi.io/pause-reconciliation, and says what effect any other value has. It is exported
 // for package topic, which checks this annotation together with the other annotations of a KafkaTopic.
-var Choice = rule.Choice{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, Otherwise: "reconciliation is not paused"}
+var AllowedValues = rule.EnumAnnotation{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, EffectIfInvalid: "reconciliation is not paused"}
 
 // Check returns the findings for the annotations of a resource.
 func Check(annotations map[string]string) []rule.Finding { return rule.Run(rules, annotations) }

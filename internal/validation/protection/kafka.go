@@ -15,9 +15,9 @@ var kafkaRules = []rule.Rule[deletion[*apiv1.Kafka]]{
 		Name: "kafka-protected-deletion",
 		Summary: "A Kafka with `sluice.dev/deletion-policy: protect` cannot be deleted. To delete the cluster, first remove the annotation. " +
 			"See [Protecting a cluster](../../guides/deleting-clusters.md#protecting-a-cluster).",
-		Needs:          rule.NeedsDeletion,
-		AlwaysEnforced: cannotBeUndone,
-		Check:          checkKafkaDeletion,
+		Needs:                 rule.NeedsDeleteRequest,
+		AlwaysEnforcedBecause: cannotBeUndone,
+		Check:                 checkKafkaDeletion,
 	},
 	protectedTopicDisksRule,
 }
@@ -27,7 +27,7 @@ func checkKafkaDeletion(d deletion[*apiv1.Kafka]) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
 		Message: "the cluster is protected from deletion: to delete it, first remove this annotation in a separate change",
 	}}
 }
@@ -39,9 +39,9 @@ var updateRules = []rule.Rule[update]{{
 	Name: "kafka-protection-lifted",
 	Summary: "An update removes `sluice.dev/deletion-policy: protect` from a Kafka and also changes its `spec`, as happens when a manifest " +
 		"without the annotation replaces the stored Kafka. Lift the protection in a change of its own.",
-	Needs:          rule.NeedsOldObject,
-	AlwaysEnforced: "the cluster would lose its protection unnoticed",
-	Check:          checkProtectionLifted,
+	Needs:                 rule.NeedsOldObject,
+	AlwaysEnforcedBecause: "the cluster would lose its protection unnoticed",
+	Check:                 checkProtectionLifted,
 }}
 
 // CheckUpdate returns the findings about the protection of a Kafka; old is nil on creation.
@@ -54,7 +54,7 @@ func checkProtectionLifted(u update) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
 		Message: fmt.Sprintf("this update changes the spec and also lifts the protection of the cluster: keep the value %s, or remove "+
 			"the annotation in a separate change", apiv1.DeletionPolicyProtect),
 	}}
@@ -71,8 +71,8 @@ func sameSpec(a, b *apiv1.Kafka) bool {
 // CheckAnnotation warns if sluice.dev/deletion-policy on a Kafka is neither protect nor delete, for example because of a typo.
 // Such a value protects nothing.
 func CheckAnnotation(kafka *apiv1.Kafka) []rule.Finding {
-	return rule.CheckChoices(kafka.Annotations, []rule.Choice{{
+	return rule.CheckEnumAnnotations(kafka.Annotations, []rule.EnumAnnotation{{
 		Annotation: apiv1.AnnotationDeletionPolicy, Values: []string{apiv1.DeletionPolicyProtect, apiv1.DeletionPolicyDelete},
-		Otherwise: "the cluster is not protected",
+		EffectIfInvalid: "the cluster is not protected",
 	}}, equalsDeletionPolicy)
 }

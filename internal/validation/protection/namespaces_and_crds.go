@@ -14,11 +14,11 @@ import (
 )
 
 var namespaceDeletion = rule.Rule[deletion[metav1.Object]]{
-	Name:           "namespace-protected-deletion",
-	Summary:        "A namespace cannot be deleted while it contains a Kafka with `sluice.dev/deletion-policy: protect`.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: cannotBeUndone,
-	Check:          checkNamespaceDeletion,
+	Name:                  "namespace-protected-deletion",
+	Summary:               "A namespace cannot be deleted while it contains a Kafka with `sluice.dev/deletion-policy: protect`.",
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: cannotBeUndone,
+	Check:                 checkNamespaceDeletion,
 }
 
 func checkNamespaceDeletion(d deletion[metav1.Object]) []rule.Finding {
@@ -27,7 +27,7 @@ func checkNamespaceDeletion(d deletion[metav1.Object]) []rule.Finding {
 		return nil
 	}
 	return refuseDeletion(fmt.Sprintf("the namespace contains the protected %s: to delete everything in the namespace, %s",
-		words.Named("Kafka", kafkas, words.Few), liftProtectionAdvice))
+		words.NounWithNames("Kafka", kafkas, words.DefaultListLimit), liftProtectionAdvice))
 }
 
 // The CRDs that a cluster can depend on.
@@ -45,9 +45,9 @@ var crdDeletion = rule.Rule[deletion[metav1.Object]]{
 		"without asking Sluice. A Kafka that Strimzi runs depends on all of Strimzi's CRDs. A Kafka that Sluice runs depends on the CRDs " +
 		"of `Kafka`, `KafkaNodePool`, `KafkaTopic` and `KafkaRebalance`. A protected topic depends on the CRD of `KafkaTopic`, and also on `Kafka` and " +
 		"`KafkaNodePool` if its brokers have `deleteClaim: true`.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: cannotBeUndone,
-	Check:          checkCRDDeletion,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: cannotBeUndone,
+	Check:                 checkCRDDeletion,
 }
 
 func checkCRDDeletion(d deletion[metav1.Object]) []rule.Finding {
@@ -61,7 +61,7 @@ func checkCRDDeletion(d deletion[metav1.Object]) []rule.Finding {
 		return nil
 	}
 	return refuseDeletion(fmt.Sprintf("the CRD is needed by the protected %s: to delete the CRD with all its resources, %s",
-		words.Named(kind, names, words.Few), liftProtectionAdvice))
+		words.NounWithNames(kind, names, words.DefaultListLimit), liftProtectionAdvice))
 }
 
 // dependsOnCRD reports whether a cluster needs a CRD. A cluster that the user has handed over from Strimzi to Sluice
@@ -91,7 +91,7 @@ func topicsLostWithCRD(crd string, related rule.Related) []string {
 	// Package effective works out which cluster and which operator are in effect for a KafkaTopic.
 	return namespacedNames(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
-			(crd == crdTopics && effective.MayBeManaged(t) ||
+			(crd == crdTopics && effective.IsManageableByAnyOperator(t) ||
 				slices.ContainsFunc(kafkasLosingDisks, func(k *apiv1.Kafka) bool { return effective.IsTopicOf(t, k) }))
 	})
 }

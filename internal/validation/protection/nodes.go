@@ -22,9 +22,9 @@ var poolRules = []rule.Rule[deletion[*apiv1.KafkaNodePool]]{{
 	Name: "pool-protected-deletion",
 	Summary: "A node pool with brokers or controllers cannot be deleted while its Kafka has `sluice.dev/deletion-policy: protect`, even if the brokers " +
 		"are empty or the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation. Scale a pool of brokers to 0 first.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: cannotBeUndone,
-	Check:          checkPoolDeletion,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: cannotBeUndone,
+	Check:                 checkPoolDeletion,
 }}
 
 func checkPoolDeletion(d deletion[*apiv1.KafkaNodePool]) []rule.Finding {
@@ -59,9 +59,9 @@ var pvcDeletion = rule.Rule[deletion[metav1.Object]]{
 	Name: "pvc-protected-deletion",
 	Summary: "A PVC of a Kafka with `sluice.dev/deletion-policy: protect` cannot be deleted while its node and its volume are in a node pool. " +
 		"To replace one disk, first annotate its PVC with `sluice.dev/deletion-policy: delete`.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: cannotBeUndone,
-	Check:          checkPVCDeletion,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: cannotBeUndone,
+	Check:                 checkPVCDeletion,
 }
 
 func checkPVCDeletion(d deletion[metav1.Object]) []rule.Finding {
@@ -79,10 +79,10 @@ var podDeletion = rule.Rule[deletion[metav1.Object]]{
 	Summary: "A pod cannot get the annotation `strimzi.io/delete-pod-and-pvc` while one of its PVCs is protected, because Strimzi would stop the node " +
 		"and then wait in vain for the deletion of the PVC. First annotate each PVC of the pod with `sluice.dev/deletion-policy: delete`. " +
 		"In namespaces where Sluice may not read PVCs, the rule only warns.",
-	Clusters:       rule.OfStrimzi,
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "the protection of the PVCs would keep the node down",
-	Check:          checkPodDeletion,
+	Clusters:              rule.RunByStrimzi,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "the protection of the PVCs would keep the node down",
+	Check:                 checkPodDeletion,
 }
 
 // checkPodDeletion refuses strimzi.io/delete-pod-and-pvc on a pod with protected PVCs, because the annotation would only cause
@@ -111,7 +111,7 @@ func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 		return nil
 	}
 	slices.Sort(protectedPVCs)
-	return []rule.Finding{{Severity: rule.Refuse, Forbidden: true, Path: path, Message: fmt.Sprintf(
+	return []rule.Finding{{Severity: rule.Refuse, ShowAsForbiddenField: true, Path: path, Message: fmt.Sprintf(
 		"the Kafka %s is protected, so Strimzi would stop this node but could not delete its disks: to replace them with empty ones, first run `%s`",
 		kafka.Name, unprotectCommand(pod.GetNamespace(), protectedPVCs...))}}
 }

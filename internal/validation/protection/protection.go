@@ -30,7 +30,7 @@ const (
 )
 
 // cannotBeUndone is the reason why the deletion rules refuse even if the webhook runs in warn-only mode (see
-// Rule.AlwaysEnforced).
+// Rule.AlwaysEnforcedBecause).
 const cannotBeUndone = "a deletion cannot be undone"
 
 // liftProtectionAdvice ends a refusal that lists protected resources, as in "the namespace contains the protected Kafka a: ...
@@ -76,8 +76,8 @@ var kubernetesRules = map[string][]rule.Rule[deletion[metav1.Object]]{
 	KindPVC: {pvcDeletion}, KindNamespace: {namespaceDeletion}, KindCRD: {crdDeletion}, KindPod: {podDeletion},
 }
 
-// IsKubernetesKind reports whether a kind is KindPVC, KindNamespace, KindCRD or KindPod.
-func IsKubernetesKind(kind string) bool { return kubernetesRules[kind] != nil }
+// IsBuiltInKind reports whether a kind is KindPVC, KindNamespace, KindCRD or KindPod.
+func IsBuiltInKind(kind string) bool { return kubernetesRules[kind] != nil }
 
 //go:embed examples
 var examples embed.FS
@@ -94,7 +94,7 @@ func Rules() []rule.Description {
 
 // refuseDeletion returns the refusal to delete an object.
 func refuseDeletion(message string) []rule.Finding {
-	return []rule.Finding{{Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"), Message: message}}
+	return []rule.Finding{{Severity: rule.Refuse, ShowAsForbiddenField: true, Path: field.NewPath("metadata", "name"), Message: message}}
 }
 
 // belongsTo reports whether an object is in a Kafka's namespace and names that Kafka in its label strimzi.io/cluster.

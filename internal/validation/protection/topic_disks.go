@@ -25,9 +25,9 @@ var protectedTopicDisksRule = rule.Rule[deletion[*apiv1.Kafka]]{
 	Name: "kafka-deletion-protected-topics",
 	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, or its PVC is still " +
 		"owned by the Kafka or a pool, because the disks would be deleted with the cluster. If only the controllers' disks would be deleted, the rule warns. While Sluice is down, the deletion is accepted.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: cannotBeUndone,
-	Check:          checkDisksOfProtectedTopics,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: cannotBeUndone,
+	Check:                 checkDisksOfProtectedTopics,
 }
 
 func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
@@ -36,26 +36,26 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	if len(topics) == 0 || Protected(d.object) {
 		return nil
 	}
-	topicsText := "the protected " + words.Named("KafkaTopic", topics, words.Few)
+	topicsText := "the protected " + words.NounWithNames("KafkaTopic", topics, words.DefaultListLimit)
 	switch disks := disksDeletedWith(d.object, d.related); {
 	case len(disks.brokerPools) > 0:
 		return refuseDeletion(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
 			"to keep the disks, first set deleteClaim: false in all pools; to delete the records, first remove the annotation %s from each protected topic",
-			words.Named("KafkaNodePool", disks.brokerPools, words.Few), topicsText, apiv1.AnnotationDeletionPolicy))
+			words.NounWithNames("KafkaNodePool", disks.brokerPools, words.DefaultListLimit), topicsText, apiv1.AnnotationDeletionPolicy))
 	case len(disks.ownedPVCs) > 0:
 		return refuseDeletion(fmt.Sprintf("the cluster still owns the %s, so the records of %s would be lost with the cluster: wait until the operator "+
 			"has applied deleteClaim: false, which it cannot do while the Kafka is paused or the pool's storage is invalid, or remove metadata.ownerReferences from each PVC; "+
 			"to delete the records, first remove the annotation %s from each protected topic",
-			words.Named("PVC", disks.ownedPVCs, words.Few), topicsText, apiv1.AnnotationDeletionPolicy))
+			words.NounWithNames("PVC", disks.ownedPVCs, words.DefaultListLimit), topicsText, apiv1.AnnotationDeletionPolicy))
 	case len(disks.unreconciledPools) > 0:
 		return refuseDeletion(fmt.Sprintf("the operator may not have applied the latest change to %s, so the disks with the records of %s may still be "+
 			"deleted with the cluster: wait until the Kafka is ready and the pool's status.observedGeneration equals its metadata.generation, or first remove the "+
-			"annotation %s from each protected topic", words.Named("KafkaNodePool", disks.unreconciledPools, words.Few),
+			"annotation %s from each protected topic", words.NounWithNames("KafkaNodePool", disks.unreconciledPools, words.DefaultListLimit),
 			topicsText, apiv1.AnnotationDeletionPolicy))
 	case len(disks.controllerPools) > 0:
 		return []rule.Finding{{Path: field.NewPath("metadata", "name"), Message: fmt.Sprintf(
 			"the controllers' disks in %s are deleted with the cluster (deleteClaim: true), and without their metadata a new cluster cannot serve %s",
-			words.Named("KafkaNodePool", disks.controllerPools, words.Few), topicsText)}}
+			words.NounWithNames("KafkaNodePool", disks.controllerPools, words.DefaultListLimit), topicsText)}}
 	}
 	return nil
 }
@@ -154,8 +154,8 @@ func isKafkaOrPool(owner metav1.OwnerReference) bool {
 // mayBeUnreconciled reports whether the PVCs of a pool may still follow an earlier spec. Normally, the pool's
 // observedGeneration shows that. However, Sluice updates observedGeneration even if the cluster is invalid or a write fails. If
 // the user has handed the cluster over from Strimzi to Sluice (HandedOver), the Kafka must therefore also have been reconciled
-// successfully (rule.Settled).
+// successfully (rule.IsKafkaReconciled).
 func mayBeUnreconciled(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
 	observed := pool.Status.ObservedGeneration
-	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.Settled(kafka))
+	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.IsKafkaReconciled(kafka))
 }

@@ -10,10 +10,10 @@ import (
 )
 
 var actionUnknown = rule.Rule[input]{
-	Name:    "rebalance-action-unknown",
-	Summary: "The rebalance action must be `approve`, `refresh` or `stop`.",
-	Reads:   rule.ReadsValue,
-	Check:   checkActionUnknown,
+	Name:                   "rebalance-action-unknown",
+	Summary:                "The rebalance action must be `approve`, `refresh` or `stop`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkActionUnknown,
 }
 
 func checkActionUnknown(in input) []rule.Finding {
@@ -38,10 +38,10 @@ func checkActionUnknown(in input) []rule.Finding {
 
 // annotationNotAPercentage has a released name in which "share" means a percentage, such as "85%".
 var annotationNotAPercentage = rule.Rule[input]{
-	Name:    "rebalance-share-illegal",
-	Summary: "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",
-	Reads:   rule.ReadsValue,
-	Check:   checkAnnotationNotAPercentage,
+	Name:                   "rebalance-share-illegal",
+	Summary:                "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkAnnotationNotAPercentage,
 }
 
 func checkAnnotationNotAPercentage(in input) []rule.Finding {
@@ -62,7 +62,7 @@ func checkRelieveDisksInWrongMode(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		// An update is refused only for new findings. With the mode as Element, a change to another wrong mode counts as new.
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), Element: in.mode(),
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), DedupKey: in.mode(),
 		// The advice is to remove either the annotation or spec.mode, which defaults to full.
 		Message: fmt.Sprintf("works only in mode full: remove the annotation, or spec.mode: %s", in.mode()),
 	}}

@@ -27,7 +27,7 @@ func checkBrokersMissing(in input) []rule.Finding {
 		purpose = "to empty"
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: in.mode(),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), DedupKey: in.mode(),
 		Message: fmt.Sprintf("mode %s needs the IDs of the brokers %s, as in [3, 4]", in.mode(), purpose),
 	}}
 }
@@ -45,7 +45,7 @@ func checkBrokersIgnored(in input) []rule.Finding {
 	return []rule.Finding{{
 		// An update repeats a warning only if Element or Value changes. Value is a fixed word, so editing the ignored list does
 		// not repeat this warning.
-		Path: field.NewPath("spec", "brokers"), Element: in.mode(), Value: "ignored",
+		Path: field.NewPath("spec", "brokers"), DedupKey: in.mode(), Value: "ignored",
 		Message: fmt.Sprintf("mode full rebalances all brokers and ignores this list: remove it, or set the mode to %s or %s",
 			apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers),
 	}}
@@ -54,7 +54,7 @@ func checkBrokersIgnored(in input) []rule.Finding {
 var brokerUnknown = rule.Rule[input]{
 	Name:    "rebalance-broker-unknown",
 	Summary: "A listed broker does not exist.",
-	Needs:   rule.NeedsState,
+	Needs:   rule.NeedsLiveClusterState,
 	Check:   checkBrokerUnknown,
 }
 
@@ -67,7 +67,7 @@ func checkBrokerUnknown(in input) []rule.Finding {
 	warnIfUnknown := func(path *field.Path, id int64) {
 		if ids := nodepool.ValidIDs([]int64{id}); len(ids) == 0 || !brokerIDs[ids[0]] {
 			text := strconv.FormatInt(id, 10)
-			found = append(found, rule.Finding{Path: path, Element: text, Value: text, Message: fmt.Sprintf("there is no broker %d: correct the ID", id)})
+			found = append(found, rule.Finding{Path: path, DedupKey: text, Value: text, Message: fmt.Sprintf("there is no broker %d: correct the ID", id)})
 		}
 	}
 	if in.addsOrRemovesBrokers() {
@@ -88,14 +88,14 @@ func checkBrokerUnknown(in input) []rule.Finding {
 var tooFewBrokersRemain = rule.Rule[input]{
 	Name:     "rebalance-removes-too-many",
 	Summary:  "A topic's replication factor exceeds the number of remaining brokers, so its replicas cannot be reassigned.",
-	Clusters: rule.OfSluice,
-	Needs:    rule.NeedsState,
+	Clusters: rule.RunBySluice,
+	Needs:    rule.NeedsLiveClusterState,
 	Check:    checkTooFewBrokersRemain,
 }
 
 func checkTooFewBrokersRemain(in input) []rule.Finding {
 	// Observed is the state that the operator last saw in Kafka. It is set only if Sluice runs the cluster.
-	observed := in.related.Observed
+	observed := in.related.SluiceClusterFacts
 	if in.mode() != apiv1.ModeRemoveBrokers || observed == nil || observed.HighestFactor == nil {
 		return nil
 	}
@@ -108,7 +108,7 @@ func checkTooFewBrokersRemain(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: strconv.Itoa(len(remaining)), Value: words.List(in.rebalance.Spec.Brokers, words.Few),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), DedupKey: strconv.Itoa(len(remaining)), Value: words.List(in.rebalance.Spec.Brokers, words.DefaultListLimit),
 		Message: fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so its replicas cannot move away: "+
 			"list fewer brokers, or lower the replication factor of the topic first",
 			words.Count(len(remaining), "broker"), words.Quote(highest.Topic), highest.Factor),

@@ -13,10 +13,10 @@ var clusterLabelUnknown = rule.Rule[input]{
 }
 
 var clusterLabelMissing = rule.Rule[input]{
-	Name:    "rebalance-cluster-label-missing",
-	Summary: "Without the `strimzi.io/cluster` label, no replicas are moved.",
-	Reads:   rule.ReadsSection,
-	Check:   checkClusterLabelMissing,
+	Name:                   "rebalance-cluster-label-missing",
+	Summary:                "Without the `strimzi.io/cluster` label, no replicas are moved.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkClusterLabelMissing,
 }
 
 func checkClusterLabelMissing(in input) []rule.Finding {

@@ -12,17 +12,17 @@ import (
 // KafkaRebalance work only with the built-in engine: sluice.dev/relieve moves just enough replicas to bring the fullest disks
 // below a limit, and sluice.dev/balance says how even the disk usage has to be.
 
-// sluiceUsesCruiseControl reports whether Sluice runs the cluster (SluiceAlone) and sends its rebalances to Cruise Control. It
+// sluiceUsesCruiseControl reports whether Sluice runs the cluster (SluiceRunsCluster) and sends its rebalances to Cruise Control. It
 // returns false if the Kafka is unknown.
 func (in input) sluiceUsesCruiseControl() bool {
 	policy := moves.PolicyOf(in.related.Kafka)
-	return policy.Kafka != nil && policy.Owner() == moves.SluiceAlone && policy.UsesCruiseControl()
+	return policy.Kafka != nil && policy.RebalanceOwner() == moves.SluiceRunsCluster && policy.UsesCruiseControl()
 }
 
 var relieveDisksWithCruiseControl = rule.Rule[input]{
 	Name:     "rebalance-relieve-engine",
 	Summary:  "`sluice.dev/relieve` does not work with Cruise Control.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkRelieveDisksWithCruiseControl,
 }
 
@@ -31,7 +31,7 @@ func checkRelieveDisksWithCruiseControl(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), Forbidden: true,
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), ShowAsForbiddenField: true,
 		Message: fmt.Sprintf("Kafka %s uses Cruise Control, which cannot relieve only the fullest disks: remove this annotation, or %s from the Kafka",
 			in.related.Kafka.Name, apiv1.AnnotationCruiseControlURL),
 	}}
@@ -40,7 +40,7 @@ func checkRelieveDisksWithCruiseControl(in input) []rule.Finding {
 var balanceAnnotationIgnored = rule.Rule[input]{
 	Name:     "rebalance-balance-ignored",
 	Summary:  "Cruise Control ignores `sluice.dev/balance`.",
-	Clusters: rule.OfSluice,
+	Clusters: rule.RunBySluice,
 	Check:    checkBalanceAnnotationIgnored,
 }
 
@@ -59,7 +59,7 @@ var withoutCruiseControl = rule.Rule[input]{
 	Name: "rebalance-without-cruise-control",
 	Summary: "Strimzi needs Cruise Control to run a KafkaRebalance, and Sluice ignores KafkaRebalances for Strimzi clusters. [Request a " +
 		"rebalance](../../guides/beside-strimzi.md#rebalancing-on-request) on the Kafka instead.",
-	Clusters: rule.OfStrimzi,
+	Clusters: rule.RunByStrimzi,
 	Check:    checkWithoutCruiseControl,
 }
 
@@ -68,7 +68,7 @@ var withoutCruiseControl = rule.Rule[input]{
 func checkWithoutCruiseControl(in input) []rule.Finding {
 	k := in.related.Kafka
 	policy := moves.PolicyOf(k)
-	if k == nil || policy.Owner() == moves.SluiceAlone || policy.StrimziRunsCruiseControl() {
+	if k == nil || policy.RebalanceOwner() == moves.SluiceRunsCluster || policy.StrimziRunsCruiseControl() {
 		return nil
 	}
 	// Strimzi runs the cluster. If Sluice already moves its replicas, one annotation on the Kafka requests a rebalance.
@@ -77,7 +77,7 @@ func checkWithoutCruiseControl(in input) []rule.Finding {
 	switch {
 	case in.mode() != apiv1.ModeFull:
 		alternative = "use the command sluice rebalance"
-	case policy.Owner() == moves.Strimzi:
+	case policy.RebalanceOwner() == moves.Strimzi:
 		alternative = fmt.Sprintf("annotate it with %s=true and %s=full", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationRebalanceRequest)
 	}
 	return []rule.Finding{{

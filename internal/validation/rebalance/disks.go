@@ -38,7 +38,7 @@ func checkDiskWithGoals(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "goals"), Value: words.List(in.rebalance.Spec.Goals, words.Few),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "goals"), Value: words.List(in.rebalance.Spec.Goals, words.DefaultListLimit),
 		Message: "rebalanceDisk uses goals of its own: remove the goals, or rebalanceDisk",
 	}}
 }

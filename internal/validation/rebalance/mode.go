@@ -8,10 +8,10 @@ import (
 )
 
 var modeUnknown = rule.Rule[input]{
-	Name:    "rebalance-mode-unknown",
-	Summary: "The mode must be `full`, `add-brokers`, `remove-brokers` or `remove-disks`.",
-	Reads:   rule.ReadsValue,
-	Check:   checkModeUnknown,
+	Name:                   "rebalance-mode-unknown",
+	Summary:                "The mode must be `full`, `add-brokers`, `remove-brokers` or `remove-disks`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkModeUnknown,
 }
 
 func checkModeUnknown(in input) []rule.Finding {

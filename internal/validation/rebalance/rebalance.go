@@ -41,7 +41,7 @@ var rules = []rule.Rule[input]{
 // Validate returns the findings for a rebalance; old is nil on creation. A KafkaRebalance that is marked as a template for
 // automatic rebalances gets no findings, because it is never run itself.
 func Validate(rebalance, old *apiv1.KafkaRebalance, related rule.Related) rule.Result {
-	return rule.Changes(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
+	return rule.FindNewFaults(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
 		if r.IsTemplate() {
 			return nil
 		}

@@ -10,10 +10,10 @@ import (
 )
 
 var settingNegative = rule.Rule[input]{
-	Name:    "rebalance-setting-negative",
-	Summary: "Throttles and concurrency limits cannot be negative.",
-	Reads:   rule.ReadsValue,
-	Check:   checkSettingNegative,
+	Name:                   "rebalance-setting-negative",
+	Summary:                "Throttles and concurrency limits cannot be negative.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkSettingNegative,
 }
 
 func checkSettingNegative(in input) []rule.Finding {

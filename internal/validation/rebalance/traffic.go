@@ -21,7 +21,7 @@ var leadersOnly = rule.Rule[input]{
 func checkLeadersOnly(in input) []rule.Finding {
 	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.isPlannedByCruiseControl()); err != nil {
 		return []rule.Finding{{
-			Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationLeadersOnly), Element: err.Error(),
+			Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationLeadersOnly), DedupKey: err.Error(),
 			Value: cmp.Or(in.rebalance.Annotations[apiv1.AnnotationLeadersOnly], `""`), Message: err.Error(),
 		}}
 	}
@@ -40,7 +40,7 @@ var trafficIgnored = rule.Rule[input]{
 	Check:   checkTrafficIgnored,
 }
 
-var trafficChoice = []rule.Choice{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, Otherwise: "the annotations of the Kafka apply"}}
+var trafficChoice = []rule.EnumAnnotation{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, EffectIfInvalid: "the annotations of the Kafka apply"}}
 
 // checkTrafficIgnored warns if sluice.dev/traffic is invalid or has no effect. The annotation says whether Sluice's built-in
 // planner also balances the brokers' traffic, and overrides the annotation of the same name on the Kafka.
@@ -49,12 +49,12 @@ func checkTrafficIgnored(in input) []rule.Finding {
 	switch {
 	case value != "" && in.isPlannedByCruiseControl():
 		why = "Cruise Control plans with its own metrics and goals"
-	case value == "true" && !kafkarebalance.WantsTraffic(in.rebalance, nil):
+	case value == "true" && !kafkarebalance.ShouldBalanceTraffic(in.rebalance, nil):
 		// Mode remove-disks and sluice.dev/relieve choose replicas only by their size, and so never balance traffic. The Kafka
 		// is passed as nil, because its annotations do not matter if the value is "true".
 		why = "disks are emptied and relieved by sizes alone"
 	default:
-		return rule.CheckChoices(in.rebalance.Annotations, trafficChoice, func(a, b string) bool { return a == b })
+		return rule.CheckEnumAnnotations(in.rebalance.Annotations, trafficChoice, func(a, b string) bool { return a == b })
 	}
 	return []rule.Finding{{Path: rule.AnnotationPath(apiv1.AnnotationTraffic), Value: value, Message: "has no effect, because " + why + ": remove it"}}
 }

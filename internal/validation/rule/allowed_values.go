@@ -12,19 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Choice describes an annotation that has a fixed list of allowed values.
-type Choice struct {
+// EnumAnnotation describes an annotation that has a fixed list of allowed values.
+type EnumAnnotation struct {
 	Annotation string
 	Values     []string
-	// Otherwise says what happens if the annotation has any other value. It becomes the end of the warning.
-	Otherwise string
+	// EffectIfInvalid says what happens if the annotation has any other value. It becomes the end of the warning.
+	EffectIfInvalid string
 }
 
 // TrueOrFalse are the values of boolean annotations.
 var TrueOrFalse = []string{"true", "false"}
 
-// CheckChoices warns about annotations whose value is not among the allowed values. equal compares two values.
-func CheckChoices(annotations map[string]string, choices []Choice, equal func(a, b string) bool) []Finding {
+// CheckEnumAnnotations warns about annotations whose value is not among the allowed values. equal compares two values.
+func CheckEnumAnnotations(annotations map[string]string, choices []EnumAnnotation, equal func(a, b string) bool) []Finding {
 	var found []Finding
 	for _, c := range choices {
 		value, exists := annotations[c.Annotation]
@@ -36,8 +36,8 @@ func CheckChoices(annotations map[string]string, choices []Choice, equal func(a,
 			quoted[i] = words.Quote(v)
 		}
 		found = append(found, Finding{
-			Path: AnnotationPath(c.Annotation), Element: c.Annotation, Value: cmp.Or(value, `""`),
-			Message: fmt.Sprintf("must be %s; with %s %s", words.OneOf(quoted), words.Quote(value), c.Otherwise),
+			Path: AnnotationPath(c.Annotation), DedupKey: c.Annotation, Value: cmp.Or(value, `""`),
+			Message: fmt.Sprintf("must be %s; with %s %s", words.OneOf(quoted), words.Quote(value), c.EffectIfInvalid),
 		})
 	}
 	return found
@@ -51,9 +51,9 @@ func CheckPercentages(annotations map[string]string, names ...string) []Finding 
 		if !exists {
 			continue
 		}
-		if _, err := placement.ParseShare(value); err != nil {
+		if _, err := placement.ParsePercent(value); err != nil {
 			found = append(found, Finding{
-				Severity: Refuse, Path: AnnotationPath(name), Element: name, Value: cmp.Or(value, `""`), Message: err.Error(),
+				Severity: Refuse, Path: AnnotationPath(name), DedupKey: name, Value: cmp.Or(value, `""`), Message: err.Error(),
 			})
 		}
 	}
@@ -61,13 +61,13 @@ func CheckPercentages(annotations map[string]string, names ...string) []Finding 
 }
 
 // CheckSupported refuses a value that is not among the supported values. An empty value is not checked. path is the field, and
-// element is the name of the list item that has the field, such as a listener's name (see Finding.Element).
+// element is the name of the list item that has the field, such as a listener's name (see Finding.DedupKey).
 func CheckSupported(path *field.Path, element, value string, supported ...string) []Finding {
 	if value == "" || slices.Contains(supported, value) {
 		return nil
 	}
 	return []Finding{{
-		Severity: Refuse, Path: path, Element: element, Value: value,
+		Severity: Refuse, Path: path, DedupKey: element, Value: value,
 		Message: "supported values: " + strings.Join(supported, ", "),
 	}}
 }

@@ -26,7 +26,7 @@ func CheckClusterLabel(object metav1.Object, related Related) []Finding {
 	// A name that differs only in its digits is not suggested, because kafka-2 is another cluster and not a typo for kafka-1.
 	candidates := slices.DeleteFunc(slices.Clone(related.Clusters),
 		func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
-	similar := words.Similar(name, candidates)
+	similar := words.QuotedWithinOneTypo(name, candidates)
 	if len(similar) == 0 {
 		return nil
 	}

@@ -26,23 +26,23 @@ type Finding struct {
 	Severity Severity
 	// Path is the path of the faulty field.
 	Path *field.Path
-	// Element helps to match a finding with the same finding in the old object, so that an update reports only new faults. It
+	// DedupKey helps to match a finding with the same finding in the old object, so that an update reports only new faults. It
 	// usually names the faulty list item, such as a listener, so that reordering the list does not make a fault look new.
-	Element string
+	DedupKey string
 	// Value is the faulty value, as it is shown and compared. It is empty if a required value is missing.
 	Value string
 	// Message says why it is a fault and what to write instead.
 	Message string
-	// Forbidden gives the field error the type Forbidden, which shows no value, instead of the type Invalid. Set it if the
+	// ShowAsForbiddenField gives the field error the type ShowAsForbiddenField, which shows no value, instead of the type Invalid. Set it if the
 	// field or the change is not allowed at all, whatever the value is. It does not affect the severity.
-	Forbidden bool
-	// Joining is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools. Objects can
+	ShowAsForbiddenField bool
+	// DependsOnOtherObject is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools. Objects can
 	// be applied in any order, so the other object may be about to change. The function Settle therefore turns such a refusal
 	// into a warning until the operator has reconciled the Kafka.
-	Joining bool
-	// Losses lists the topic config changes behind this finding that make Kafka delete records. A caller can use them to count
+	DependsOnOtherObject bool
+	// RecordLosses lists the topic config changes behind this finding that make Kafka delete records. A caller can use them to count
 	// the records that would be deleted.
-	Losses []loss.Change
+	RecordLosses []loss.Change
 	// Policy is the name of the violated topic policy, which is a rule for topics that the user's organization has defined.
 	// Suggestion is a value that this policy accepts. Both are empty for the findings of built-in rules.
 	Policy, Suggestion string
@@ -65,7 +65,7 @@ type faultIdentity struct {
 }
 
 func (f Finding) identity() faultIdentity {
-	return faultIdentity{rule: f.Rule, severity: f.Severity, element: f.Element, value: f.Value}
+	return faultIdentity{rule: f.Rule, severity: f.Severity, element: f.DedupKey, value: f.Value}
 }
 
 // Text returns the text that follows a finding's path. For a refusal, this is the body of the field error that AsError returns.

@@ -29,7 +29,7 @@ func (r Result) Status(kind schema.GroupKind, name string, isUpdate bool) metav1
 		lines = append(lines, "* "+refusal.Error())
 	}
 	forbidden := apierrors.NewForbidden(schema.GroupResource{}, name, nil).Status()
-	status.Code, status.Reason, status.Message = forbidden.Code, forbidden.Reason, WithoutRecreateHint(strings.Join(lines, "\n"))
+	status.Code, status.Reason, status.Message = forbidden.Code, forbidden.Reason, MaskFluxRecreateTriggers(strings.Join(lines, "\n"))
 	return status
 }
 
@@ -38,10 +38,10 @@ var (
 	immutableFieldPattern = regexp.MustCompile(`immutable\sfield`)
 )
 
-// WithoutRecreateHint keeps Flux from deleting and recreating an object because of the wording of an error. Flux does that if a
+// MaskFluxRecreateTriggers keeps Flux from deleting and recreating an object because of the wording of an error. Flux does that if a
 // message contains "is immutable" or "immutable field", whatever the status is, and a refusal can quote these phrases from user
 // input. The space in each phrase is therefore replaced with a non-breaking space, which looks the same.
-func WithoutRecreateHint(message string) string {
+func MaskFluxRecreateTriggers(message string) string {
 	return immutableFieldPattern.ReplaceAllString(isImmutablePattern.ReplaceAllString(message, "is\u00a0immutable"),
 		"immutable\u00a0field")
 }

@@ -41,7 +41,7 @@ func (f Finding) AsError() *field.Error {
 		Detail:   words.CutEnd(words.Printable(f.Message), maxDetailLength) + f.ruleNameSuffix(),
 	}
 	switch {
-	case f.Forbidden:
+	case f.ShowAsForbiddenField:
 		e.Type = field.ErrorTypeForbidden
 	case f.Value == "":
 		e.Type = field.ErrorTypeRequired

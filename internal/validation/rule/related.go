@@ -25,26 +25,26 @@ type Related struct {
 	Kafkas []apiv1.Kafka
 	// OldKafka is the Kafka resource as it was before the change. It is set if a topic and its Kafka are changed together.
 	OldKafka *apiv1.Kafka
-	// Live is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
-	Live *Live
+	// LiveTopics is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
+	LiveTopics *Live
 	// Connect is the cluster that a connector belongs to; nil if it is unknown.
 	Connect *apiv1.KafkaConnect
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
 	// which the operator is configured to manage topics in.
 	External bool
-	// ReplicasEngine reports that Sluice may reassign replicas in the external cluster to change replication factors.
-	ReplicasEngine bool
-	// Alterable lists the topic configs that the operator may alter in the external cluster. If set, it overrides
-	// Options.Alterable.
-	Alterable *topicplan.Alterable
+	// MayMoveReplicas reports that Sluice may reassign replicas in the external cluster to change replication factors.
+	MayMoveReplicas bool
+	// AlterableConfigs lists the topic configs that the operator may alter in the external cluster. If set, it overrides
+	// Options.AlterableConfigs.
+	AlterableConfigs *topicplan.Alterable
 	// Clusters are the valid values for the validated object's label strimzi.io/cluster. They are set only if the label matches no Kafka.
 	Clusters []string
 	// Topics are the KafkaTopics of the same Kafka whose topic name equals that of the validated topic, or collides with it in
 	// Kafka's metrics. The validated topic may be among them.
 	Topics []apiv1.KafkaTopic
-	// Former is set if an update changes a topic's label strimzi.io/cluster. It has the related objects in the cluster that the
+	// InPreviousCluster is set if an update changes a topic's label strimzi.io/cluster. It has the related objects in the cluster that the
 	// old label names.
-	Former *Related
+	InPreviousCluster *Related
 	// AllTopics are all KafkaTopics of a validated Kafka. They are set only if the Kafka is being deleted, changes a topic
 	// default that can delete records, such as log.retention.ms, or switches to another topic operator.
 	AllTopics []apiv1.KafkaTopic
@@ -52,30 +52,30 @@ type Related struct {
 	// total number of partitions in a namespace. BudgetUsed returns how much of a budget the other KafkaTopics in the validated
 	// topic's namespace use.
 	Policies   policy.Set
-	BudgetUsed policy.Used
+	BudgetUsed policy.UsageLookup
 
 	// Pools are the node pools of the same Kafka, in any order. The stored version of the validated pool may be among them.
 	Pools []apiv1.KafkaNodePool
-	// AllPools reports that Pools is complete.
-	AllPools bool
-	// PoolsUnclear reports that more pools exist whose content is unknown, so brokers and controllers cannot be counted.
-	PoolsUnclear bool
+	// HasAllPools reports that Pools is complete.
+	HasAllPools bool
+	// HasPoolsOfUnknownContent reports that more pools exist whose content is unknown, so brokers and controllers cannot be counted.
+	HasPoolsOfUnknownContent bool
 	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a deletion that may also delete the disks
 	// of a protected topic. A namespace is absent if its PVCs could not be read.
 	PVCs map[string][]metav1.PartialObjectMetadata
-	// SameSource reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
+	// FromSameManifests reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
 	// follow, so the rules that compare a Kafka with its pools can refuse instead of only warning.
-	SameSource bool
-	// SamePodNames are the pools in the namespace whose pod names have the same prefix as the pod names of the validated pool.
+	FromSameManifests bool
+	// PoolsWithSamePodPrefix are the pools in the namespace whose pod names have the same prefix as the pod names of the validated pool.
 	// The validated pool may be among them.
-	SamePodNames []apiv1.KafkaNodePool
-	// Observed has the facts of a cluster that Sluice runs; nil if they are unknown. The facts are the state that the operator
+	PoolsWithSamePodPrefix []apiv1.KafkaNodePool
+	// SluiceClusterFacts has the facts of a cluster that Sluice runs; nil if they are unknown. The facts are the state that the operator
 	// last observed in Kafka and published in a ConfigMap, such as the brokers and their replica counts.
-	Observed *facts.Cluster
-	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use these facts to
+	SluiceClusterFacts *facts.Cluster
+	// StrimziClusterFacts has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use these facts to
 	// refuse a change, or to add numbers to a warning, but never to conclude that a change is safe. The facts may be outdated,
 	// and Strimzi does not check again before it deletes a pool or a volume.
-	Monitored *facts.Cluster
+	StrimziClusterFacts *facts.Cluster
 	// DrainTemplate is the KafkaRebalance template that is used to drain a pool's brokers; nil if there is none.
 	DrainTemplate *apiv1.KafkaRebalance
 
@@ -87,18 +87,18 @@ type Related struct {
 // Live is what a running Kafka reports about its topics.
 type Live struct {
 	// Defaults has, for each broker, the values that topics inherit for the configs that they do not set.
-	Defaults effective.Brokers
+	Defaults effective.DefaultsByBrokerGroup
 	// Configs has the configs of each topic, and Partitions its number of partitions, by topic name. Both maps lack the topics
 	// that could not be read.
 	Configs    map[string]observed.TopicConfigs
 	Partitions map[string]int64
-	// KnowsOld reports that `sluice validate` was also given the manifests from before the change, so a resource without an old
+	// HasOldManifests reports that `sluice validate` was also given the manifests from before the change, so a resource without an old
 	// version is really new.
-	KnowsOld bool
+	HasOldManifests bool
 }
 
 // Facts returns the cluster's facts, whether Sluice or Strimzi runs the cluster; nil if there are none.
-func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.Observed, r.Monitored) }
+func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.SluiceClusterFacts, r.StrimziClusterFacts) }
 
 // TopicOperator returns who manages a topic.
 func (r *Related) TopicOperator() effective.Operator {
@@ -108,27 +108,29 @@ func (r *Related) TopicOperator() effective.Operator {
 	return effective.AssumedOperator(r.Kafka)
 }
 
-// Guarded reports whether only Sluice's topic controller writes to the topics. That controller has its own check against data
+// SluiceIsOnlyTopicOperator reports whether only Sluice's topic controller writes to the topics. That controller has its own check against data
 // loss. Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
-func (r *Related) Guarded() bool { return r.External || effective.Guarded(r.Kafka) }
+func (r *Related) SluiceIsOnlyTopicOperator() bool {
+	return r.External || effective.SluiceIsOnlyTopicOperator(r.Kafka)
+}
 
-// TopicCluster returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the
+// TopicConfigContext returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the
 // operator that manages the topic, and the configs that it may alter.
-func (r *Related) TopicCluster(opts Options) effective.Cluster {
-	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
-	if !r.External && r.Kafka == nil && r.Live != nil {
+func (r *Related) TopicConfigContext(opts Options) effective.Cluster {
+	c := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.AlterableConfigs, opts.AlterableConfigs)}
+	if !r.External && r.Kafka == nil && r.LiveTopics != nil {
 		// `sluice validate` was not given the Kafka resource, so the defaults of the first running broker are used instead.
-		c.Defaults = r.Live.Defaults[0]
+		c.Defaults = r.LiveTopics.Defaults[0]
 	}
 	return c
 }
 
 // Brokers returns the IDs of the brokers of the cluster; nil if they are unknown.
 func (r *Related) Brokers() map[int32]bool {
-	if r.Observed != nil {
-		return r.Observed.IDs()
+	if r.SluiceClusterFacts != nil {
+		return r.SluiceClusterFacts.IDs()
 	}
-	if !r.AllPools {
+	if !r.HasAllPools {
 		return nil
 	}
 	ids := map[int32]bool{}
@@ -146,9 +148,9 @@ func (r *Related) Brokers() map[int32]bool {
 	return ids
 }
 
-// StayingPools returns the pools that are not being deleted. It returns nil if PoolsUnclear is set.
-func (r *Related) StayingPools() []*apiv1.KafkaNodePool {
-	if r.PoolsUnclear {
+// PoolsNotBeingDeleted returns the pools that are not being deleted. It returns nil if HasPoolsOfUnknownContent is set.
+func (r *Related) PoolsNotBeingDeleted() []*apiv1.KafkaNodePool {
+	if r.HasPoolsOfUnknownContent {
 		return nil
 	}
 	pools := make([]*apiv1.KafkaNodePool, 0, len(r.Pools))
@@ -173,17 +175,17 @@ func (r *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
 	return all
 }
 
-// Assign returns the node IDs that the operator would assign to the nodes of pools,
+// PredictNodeIDs returns the node IDs that the operator would assign to the nodes of pools,
 // by the name of the pool. wasBroker reports whether the current nodes of a pool are
 // brokers.
-func (r *Related) Assign(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
+func (r *Related) PredictNodeIDs(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
 	list := make([]nodepool.Pool, 0, len(pools))
 	for _, p := range pools {
-		list = append(list, nodepool.Desired(p, nodepool.ValidIDs(p.Status.NodeIDs), wasBroker(p)))
+		list = append(list, nodepool.PoolToAssign(p, nodepool.ValidIDs(p.Status.NodeIDs), wasBroker(p)))
 	}
 	var registered []int32
-	if r.Observed != nil {
-		for _, b := range r.Observed.Brokers {
+	if r.SluiceClusterFacts != nil {
+		for _, b := range r.SluiceClusterFacts.Brokers {
 			registered = append(registered, b.ID)
 		}
 	}

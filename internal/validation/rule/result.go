@@ -50,7 +50,7 @@ func (r Result) With(found []Finding) Result {
 }
 
 // WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. It skips the findings that
-// another rule already explains better. Among the schema findings, exactly those for unknown fields have Finding.Forbidden
+// another rule already explains better. Among the schema findings, exactly those for unknown fields have Finding.ShowAsForbiddenField
 // set.
 func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
@@ -80,7 +80,7 @@ func (index findingIndex) add(f Finding) {
 		return
 	}
 	index.hasRefusal[path] = true
-	if isMissingValue := f.Value == "" && !f.Forbidden; isMissingValue {
+	if isMissingValue := f.Value == "" && !f.ShowAsForbiddenField; isMissingValue {
 		for _, outer := range enclosingPaths(path) {
 			index.hasMissingValue[outer] = true
 		}
@@ -95,7 +95,7 @@ func (index findingIndex) add(f Finding) {
 func (index findingIndex) covers(f Finding) bool {
 	path := f.Path.String()
 	switch {
-	case f.Forbidden: // f reports an unknown field
+	case f.ShowAsForbiddenField: // f reports an unknown field
 		return index.hasFinding[path]
 	case f.Severity == Warn && index.hasFinding[path], f.Value == "" && index.hasMissingValue[path]:
 		return true

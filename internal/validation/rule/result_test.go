@@ -137,13 +137,13 @@ func TestWarningIsDroppedIfTheSameFieldIsAlsoRefused(t *testing.T) {
 func TestUpdateReportsOnlyErrorsAndWarningsThatTheOldObjectDidNotHave(t *testing.T) {
 	t.Parallel()
 	f := func(rule, element, value string, s Severity) Finding {
-		return Finding{Rule: rule, Element: element, Value: value, Severity: s}
+		return Finding{Rule: rule, DedupKey: element, Value: value, Severity: s}
 	}
 	for name, tc := range map[string]struct {
 		now, before []Finding
 		want        int
 	}{
-		"the same fault at another index": {[]Finding{{Rule: "r", Element: "e", Value: "v", Path: field.NewPath("a").Index(1)}}, []Finding{{Rule: "r", Element: "e", Value: "v", Path: field.NewPath("a").Index(0)}}, 0},
+		"the same fault at another index": {[]Finding{{Rule: "r", DedupKey: "e", Value: "v", Path: field.NewPath("a").Index(1)}}, []Finding{{Rule: "r", DedupKey: "e", Value: "v", Path: field.NewPath("a").Index(0)}}, 0},
 		"another value":                   {[]Finding{f("r", "e", "w", Refuse)}, []Finding{f("r", "e", "v", Refuse)}, 1},
 		"another element":                 {[]Finding{f("r", "d", "v", Refuse)}, []Finding{f("r", "e", "v", Refuse)}, 1},
 		"another rule":                    {[]Finding{f("q", "e", "v", Refuse)}, []Finding{f("r", "e", "v", Refuse)}, 1},
@@ -215,17 +215,17 @@ func TestResourceNameIsShortenedFirstWhenAWarningIsTooLong(t *testing.T) {
 	t.Parallel()
 	const ruleName = "kafka-deletion-protected-topics"
 	fits := strings.Repeat("ä", maxWarningLength-len("spec: end")) + "end"
-	short := Resource{Kind: "KafkaTopic", Namespace: "kafka", Name: "orders"}
-	long := Resource{Kind: "KafkaMirrorMaker2", Namespace: strings.Repeat("n", 63), Name: strings.Repeat("x", 250) + "-eu"}
+	short := WarningSubject{Kind: "KafkaTopic", Namespace: "kafka", Name: "orders"}
+	long := WarningSubject{Kind: "KafkaMirrorMaker2", Namespace: strings.Repeat("n", 63), Name: strings.Repeat("x", 250) + "-eu"}
 	for name, tc := range map[string]struct {
-		resource      Resource
+		resource      WarningSubject
 		message, want string
 	}{
 		"a short name":                  {short, fits, "end (KafkaTopic kafka/orders)"},
 		"a long name loses its middle":  {long, fits, "end (KafkaMirrorMaker2 nnn"},
 		"a long name stays if it can":   {long, "why", "/" + long.Name + ")"},
 		"a long message keeps the name": {short, strings.Repeat(fits, 9), " (KafkaTopic kafka/orders)"},
-		"a name is one printable line":  {Resource{Kind: "Pod", Name: "a\nb"}, "why", `why (Pod a\nb)`},
+		"a name is one printable line":  {WarningSubject{Kind: "Pod", Name: "a\nb"}, "why", `why (Pod a\nb)`},
 	} {
 		texts := tc.resource.Warnings(Result{Warnings: slices.Repeat([]Finding{{Rule: ruleName, Path: field.NewPath("spec"), Message: tc.message}}, 10)})
 		if got := texts[0]; !strings.HasPrefix(got, "spec: ") || !strings.Contains(got, tc.want) || !strings.HasSuffix(got, ") ["+ruleName+"]") {

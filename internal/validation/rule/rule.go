@@ -18,17 +18,17 @@ type Options struct {
 	// KafkaVersion is the version against which configs are checked if neither the object nor its Kafka specifies one. If it is
 	// empty, the configs of all versions are valid.
 	KafkaVersion string
-	// Alterable are the topic configs that the operator may alter.
-	Alterable topicplan.Alterable
+	// AlterableConfigs are the topic configs that the operator may alter.
+	AlterableConfigs topicplan.Alterable
 	// AllowPrivilegedPods allows pods that violate the restricted Pod Security
 	// Standard in clusters that Sluice runs.
 	AllowPrivilegedPods bool
-	// NoCertificates says why Sluice cannot get TLS certificates for the Kafka nodes that it runs, and how to fix that. The
+	// NoCertificatesReasonAndFix says why Sluice cannot get TLS certificates for the Kafka nodes that it runs, and how to fix that. The
 	// text is inserted into error messages. It is empty if Sluice can get certificates, or if that is unknown.
-	NoCertificates string
+	NoCertificatesReasonAndFix string
 }
 
-// Values of Options.NoCertificates.
+// Values of Options.NoCertificatesReasonAndFix.
 const (
 	NoCertManager        = "cert-manager is not installed: install it"
 	CertificatesDisabled = "the operator runs with --cluster-certificates=false: change that"
@@ -51,20 +51,20 @@ type Rule[In any] struct {
 	// has to know besides the manifests, such as the old object.
 	Clusters Clusters
 	Needs    Needs
-	// Reads says whether `sluice validate` also applies the rule to partial manifests, such as patches and templates.
-	Reads Reads
-	// StopsCluster makes the cluster controller stop changing pods while a stored Kafka or node pool violates the rule. Set it
+	// ChecksPartialManifests says whether `sluice validate` also applies the rule to partial manifests, such as patches and templates.
+	ChecksPartialManifests PartialManifests
+	// BlocksPodUpdates makes the cluster controller stop changing pods while a stored Kafka or node pool violates the rule. Set it
 	// only if the nodes cannot run with the mistake. After an upgrade of Sluice that adds such a rule, existing clusters that
 	// violate it are not updated anymore.
-	StopsCluster bool
-	// AlwaysEnforced, if not empty, makes the rule refuse even in warn-only mode, in which the webhook turns other refusals
+	BlocksPodUpdates bool
+	// AlwaysEnforcedBecause, if not empty, makes the rule refuse even in warn-only mode, in which the webhook turns other refusals
 	// into warnings. The text describes the harm that the request could do. Set it in these cases:
 	//   - The rule protects other tenants.
 	//   - Data could be lost without the rule.
 	//   - Violating the rule would bypass another rule that protects tenants or data.
 	//
 	// Other rules need no enforcement, because a controller, Kubernetes or Kafka later rejects or ignores their faults.
-	AlwaysEnforced string
+	AlwaysEnforcedBecause string
 
 	Check func(In) []Finding
 }
@@ -83,13 +83,13 @@ func Run[In any](rules []Rule[In], in In) []Finding {
 
 // Description has the properties of a rule, and what the documentation says about it.
 type Description struct {
-	Name, Summary  string
-	Kinds          []string
-	Clusters       Clusters
-	Needs          Needs
-	Reads          Reads
-	StopsCluster   bool
-	AlwaysEnforced string
+	Name, Summary          string
+	Kinds                  []string
+	Clusters               Clusters
+	Needs                  Needs
+	ChecksPartialManifests PartialManifests
+	BlocksPodUpdates       bool
+	AlwaysEnforcedBecause  string
 	// Example is the content of the rule's YAML file; see internal/rulesdoc.
 	Example string
 }
@@ -101,7 +101,7 @@ func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Descr
 	for _, r := range rules {
 		d := Description{
 			Name: r.Name, Summary: r.Summary, Kinds: kinds, Clusters: r.Clusters, Needs: r.Needs,
-			Reads: r.Reads, StopsCluster: r.StopsCluster, AlwaysEnforced: r.AlwaysEnforced,
+			ChecksPartialManifests: r.ChecksPartialManifests, BlocksPodUpdates: r.BlocksPodUpdates, AlwaysEnforcedBecause: r.AlwaysEnforcedBecause,
 		}
 		if r.Kinds != nil {
 			d.Kinds = r.Kinds
@@ -114,10 +114,10 @@ func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Descr
 	return all
 }
 
-// Changes runs the rules by calling find, and returns only the findings that a creation or an update introduces, so that an
+// FindNewFaults runs the rules by calling find, and returns only the findings that a creation or an update introduces, so that an
 // existing fault never blocks an unrelated change. For an update, find is called a second time with the old object in both
 // arguments, and the faults found that way are left out. An object that is being deleted gets no findings.
-func Changes[T metav1.Object](object, old T, isUpdate bool, find func(object, old T) []Finding) Result {
+func FindNewFaults[T metav1.Object](object, old T, isUpdate bool, find func(object, old T) []Finding) Result {
 	if object.GetDeletionTimestamp() != nil {
 		return Result{}
 	}

@@ -10,11 +10,11 @@ type Clusters int
 const (
 	// AllClusters is the default.
 	AllClusters Clusters = iota
-	// OfSluice are the clusters that Sluice runs. Related.Observed, the state that the operator observed in Kafka, is set only
+	// RunBySluice are the clusters that Sluice runs. Related.SluiceClusterFacts, the state that the operator observed in Kafka, is set only
 	// for these clusters.
-	OfSluice
-	// OfStrimzi are the clusters that Sluice does not run.
-	OfStrimzi
+	RunBySluice
+	// RunByStrimzi are the clusters that Sluice does not run.
+	RunByStrimzi
 )
 
 // Needs says what a rule has to know besides the manifests. The admission webhook has all of this information, but `sluice
@@ -28,25 +28,25 @@ const (
 	NeedsManifests Needs = iota
 	// NeedsOldObject is for a rule about an update.
 	NeedsOldObject
-	// NeedsState is for a rule that depends on the state of a running system: a resource's status, the state of Kafka that the
-	// operator has published (package facts), or whether cert-manager is available (Options.NoCertificates).
-	NeedsState
-	// NeedsDeletion is for a rule that checks a request to delete an object.
-	NeedsDeletion
+	// NeedsLiveClusterState is for a rule that depends on the state of a running system: a resource's status, the state of Kafka that the
+	// operator has published (package facts), or whether cert-manager is available (Options.NoCertificatesReasonAndFix).
+	NeedsLiveClusterState
+	// NeedsDeleteRequest is for a rule that checks a request to delete an object.
+	NeedsDeleteRequest
 )
 
-// Reads says to which partial manifests `sluice validate` applies a rule. A partial manifest is a patch, which omits fields,
+// PartialManifests says to which partial manifests `sluice validate` applies a rule. A partial manifest is a patch, which omits fields,
 // or a template, which has placeholders. Only findings that stay true however the manifest is completed may be reported.
-type Reads int
+type PartialManifests int
 
 // The values of Reads.
 const (
-	// ReadsObject is the default. The rule needs a complete manifest.
-	ReadsObject Reads = iota
-	// ReadsSection is for a rule that reads only the section that it reports on, such as one listener. The rule is skipped for
+	// NoPartialManifests is the default. The rule needs a complete manifest.
+	NoPartialManifests PartialManifests = iota
+	// ExceptPatches is for a rule that reads only the section that it reports on, such as one listener. The rule is skipped for
 	// a patch, which may omit parts of that section. It still applies to a template whose placeholders are in other sections.
-	ReadsSection
-	// ReadsValue is for a rule whose findings do not depend on the rest of the object, such as a check of a single value. The
+	ExceptPatches
+	// IncludingPatches is for a rule whose findings do not depend on the rest of the object, such as a check of a single value. The
 	// rule applies to both patches and templates.
-	ReadsValue
+	IncludingPatches
 )

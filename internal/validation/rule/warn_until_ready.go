@@ -11,14 +11,14 @@ import (
 // A Kafka and its node pools can be applied in any order, so a fault in their combination may disappear with the next object.
 // Such faults only cause warnings until the operator has reconciled the Kafka.
 
-// Settle turns the refusals that depend on another object (Finding.Joining) into warnings, in place, unless allObjectsApplied
+// DowngradeCrossObjectRefusals turns the refusals that depend on another object (Finding.DependsOnOtherObject) into warnings, in place, unless allObjectsApplied
 // is true. Callers usually get that argument from Settled.
-func Settle(found []Finding, allObjectsApplied bool) []Finding {
+func DowngradeCrossObjectRefusals(found []Finding, allObjectsApplied bool) []Finding {
 	if allObjectsApplied {
 		return found
 	}
 	for i := range found {
-		if found[i].Joining {
+		if found[i].DependsOnOtherObject {
 			found[i].Severity = Warn
 		}
 	}
@@ -39,9 +39,9 @@ func ReadyAtGeneration(conditions []apiv1.Condition, observedGeneration, generat
 	return false
 }
 
-// Settled reports whether the operator has reconciled the current generation of a Kafka, or is restarting the nodes for that
+// IsKafkaReconciled reports whether the operator has reconciled the current generation of a Kafka, or is restarting the nodes for that
 // generation. By then the Kafka's node pools have been applied, too.
-func Settled(k *apiv1.Kafka) bool {
+func IsKafkaReconciled(k *apiv1.Kafka) bool {
 	return k != nil && (ReadyAtGeneration(k.Status.Conditions, k.Status.ObservedGeneration, k.Generation) || isRolling(k))
 }
 

@@ -20,16 +20,16 @@ const (
 	maxPathLength         = 120 // the field path in a warning
 )
 
-// Resource is the object that a webhook warns about. GitOps tools write warnings to a log without saying which object
+// WarningSubject is the object that a webhook warns about. GitOps tools write warnings to a log without saying which object
 // caused them, so each warning names it.
-type Resource struct {
+type WarningSubject struct {
 	// Namespace is empty for a cluster-wide kind.
 	Kind, Namespace, Name string
 }
 
 // Warnings formats the warnings of a result like Result.WarningTexts, but also names the resource, as in "spec.replicas: the
 // message (KafkaNodePool kafka/brokers) [rule-name]".
-func (r Resource) Warnings(result Result) []string {
+func (r WarningSubject) Warnings(result Result) []string {
 	var texts []string
 	for _, f := range result.limitedWarnings() {
 		texts = append(texts, r.formatWarning(f.Path.String(), f.Message, f.ruleNameSuffix()))
@@ -38,11 +38,13 @@ func (r Resource) Warnings(result Result) []string {
 }
 
 // Warning formats a warning that is not the finding of a rule, and so ends without a rule name.
-func (r Resource) Warning(path, message string) string { return r.formatWarning(path, message, "") }
+func (r WarningSubject) Warning(path, message string) string {
+	return r.formatWarning(path, message, "")
+}
 
 // formatWarning formats one warning of at most maxNamedWarningLength characters. If the warning is too long, the resource's
 // name is shortened first, so that the path and the message can keep maxWarningLength characters.
-func (r Resource) formatWarning(path, message, ruleName string) string {
+func (r WarningSubject) formatWarning(path, message, ruleName string) string {
 	name := r.Name
 	if r.Namespace != "" {
 		name = r.Namespace + "/" + name
@@ -68,7 +70,7 @@ func (r Result) limitedWarnings() []Finding {
 		return r.Warnings
 	}
 	// Warnings about changes that make Kafka delete records come first, so that they are among the ten that are shown.
-	warnings := slices.SortedStableFunc(slices.Values(r.Warnings), func(a, b Finding) int { return cmp.Compare(len(b.Losses), len(a.Losses)) })
+	warnings := slices.SortedStableFunc(slices.Values(r.Warnings), func(a, b Finding) int { return cmp.Compare(len(b.RecordLosses), len(a.RecordLosses)) })
 	return append(warnings[:maxWarnings-1], summarizeOmittedWarnings(warnings[maxWarnings-1:]))
 }
 

@@ -6,10 +6,10 @@ import (
 )
 
 var clusterLabelMissing = rule.Rule[input]{
-	Name:    "topic-cluster-label-missing",
-	Summary: "Without the `strimzi.io/cluster` label, no operator creates the topic.",
-	Reads:   rule.ReadsSection,
-	Check:   checkClusterLabelMissing,
+	Name:                   "topic-cluster-label-missing",
+	Summary:                "Without the `strimzi.io/cluster` label, no operator creates the topic.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkClusterLabelMissing,
 }
 
 func checkClusterLabelMissing(in input) []rule.Finding {

@@ -20,10 +20,10 @@ func topicConfigPath(key string) *field.Path {
 }
 
 var configShape = rule.Rule[input]{
-	Name:    "topic-config-shape",
-	Summary: "A topic config value must be a string, a number, a boolean, or a list of these, and is limited to 32,767 bytes.",
-	Reads:   rule.ReadsValue,
-	Check:   checkConfigShape,
+	Name:                   "topic-config-shape",
+	Summary:                "A topic config value must be a string, a number, a boolean, or a list of these, and is limited to 32,767 bytes.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkConfigShape,
 }
 
 func checkConfigShape(in input) []rule.Finding {
@@ -47,7 +47,7 @@ func checkConfigShape(in input) []rule.Finding {
 			why = fmt.Sprintf("has %d bytes, and Kafka accepts %d at most: make it shorter", len(value), configdef.MaxStringBytes)
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: topicConfigPath(key), Element: key,
+			Severity: rule.Refuse, Path: topicConfigPath(key), DedupKey: key,
 			Value: kafkaoption.Text(config[key]), Message: why,
 		})
 	}
@@ -58,8 +58,8 @@ var invalidConfigValue = rule.Rule[input]{
 	Name: "topic-option-value",
 	Summary: "A topic config has a value that is invalid in the cluster's Kafka version. If the version is unknown, the value must be valid in at " +
 		"least one supported version. For an external cluster, the rule only warns, unless a numeric config has a non-numeric value.",
-	Reads: rule.ReadsValue,
-	Check: checkInvalidConfigValue,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkInvalidConfigValue,
 }
 
 func checkInvalidConfigValue(in input) []rule.Finding {
@@ -76,10 +76,10 @@ func checkInvalidConfigValue(in input) []rule.Finding {
 		if err == nil {
 			continue
 		}
-		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
+		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), DedupKey: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
 		// An external cluster may be a Kafka-compatible product or cloud service, which has its own valid values. For example,
 		// Redpanda accepts -1 for segment.ms, and none for compression.type.
-		if in.related.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
+		if in.related.External && !errors.Is(err, configdef.ErrUnparsableNumber) && !errors.Is(err, configdef.ErrNumberRange) {
 			f.Severity, f.Message = rule.Warn, "Apache Kafka rejects this value, but a service may accept it: "+f.Message
 		}
 		found = append(found, f)
@@ -88,10 +88,10 @@ func checkInvalidConfigValue(in input) []rule.Finding {
 }
 
 var unknownConfig = rule.Rule[input]{
-	Name:    "topic-option-unknown",
-	Summary: "Kafka has no topic config with this name, and would reject the topic. If the Kafka version is unknown or no config has a similar name, the rule warns instead of refusing. An external cluster may support additional configs.",
-	Reads:   rule.ReadsValue,
-	Check:   checkUnknownConfig,
+	Name:                   "topic-option-unknown",
+	Summary:                "Kafka has no topic config with this name, and would reject the topic. If the Kafka version is unknown or no config has a similar name, the rule warns instead of refusing. An external cluster may support additional configs.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkUnknownConfig,
 }
 
 // checkUnknownConfig reports the keys of spec.config that are not topic configs. It refuses a key only if the configs that the
@@ -99,11 +99,11 @@ var unknownConfig = rule.Rule[input]{
 func checkUnknownConfig(in input) []rule.Finding {
 	knowsAllConfigs := in.knowsSupportedConfigs()
 	unmanagedConfigs := topicplan.UnmanagedOptions(in.topic)
-	onlySimilar := in.versions.Open // an unknown Kafka version may have more configs, so report only likely typos
+	onlySimilar := in.versions.MayBeUnknownVersion // an unknown Kafka version may have more configs, so report only likely typos
 	return in.unknownConfigFindings(in.configKeys, onlySimilar, func(key string) rule.Finding {
-		f := rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(in.topic.Spec.Config[key])}
+		f := rule.Finding{Path: topicConfigPath(key), DedupKey: key, Value: kafkaoption.Text(in.topic.Spec.Config[key])}
 		if _, isUnmanaged := slices.BinarySearch(unmanagedConfigs, strings.ToLower(key)); knowsAllConfigs && !isUnmanaged &&
-			in.opts.Alterable.Allows(key) {
+			in.opts.AlterableConfigs.Allows(key) {
 			f.Severity = rule.Refuse
 		}
 		return f
@@ -115,8 +115,8 @@ func checkUnknownConfig(in input) []rule.Finding {
 // while an upgrade is pending.
 func (in input) knowsSupportedConfigs() bool {
 	k := in.related.Kafka
-	return in.versions.Exact() && !in.related.External && (k == nil || k.Spec.Kafka.Image == "" &&
-		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.Named))
+	return in.versions.IsSingleVersion() && !in.related.External && (k == nil || k.Spec.Kafka.Image == "" &&
+		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.SpecifiedVersion))
 }
 
 // unknownConfigFindings returns a finding for each config name that Kafka does not know. If onlySimilar is true, it reports
@@ -127,11 +127,11 @@ func (in input) unknownConfigFindings(
 	var found []rule.Finding
 	unknownCount := 0
 	for _, name := range names {
-		if !in.versions.Unknown(kafkaoption.TopicOptions, name) {
+		if !in.versions.LacksConfig(kafkaoption.TopicOptions, name) {
 			continue
 		}
 		fix := ""
-		if unknownCount++; unknownCount <= kafkaoption.MaxFixes {
+		if unknownCount++; unknownCount <= kafkaoption.MaxSuggestions {
 			fix = in.suggestFix(name)
 		}
 		if onlySimilar && fix == "" {
@@ -141,7 +141,7 @@ func (in input) unknownConfigFindings(
 		// No supported Kafka version has this config or a similar one, so the name is probably not a typo. The cluster's image
 		// may have a Kafka with additional configs.
 		allVersions := kafkaoption.VersionsOf("")
-		if fix == "" && allVersions.Unknown(kafkaoption.TopicOptions, name) {
+		if fix == "" && allVersions.LacksConfig(kafkaoption.TopicOptions, name) {
 			f.Severity = rule.Warn
 		}
 		if in.related.External {
@@ -159,9 +159,9 @@ func (in input) unknownConfigFindings(
 // service, and removing it would reset that config.
 func (in input) suggestFix(name string) string {
 	if !in.related.External {
-		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
+		return kafkaoption.AdviceForUnknownName(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
 	}
-	if similarName, _ := kafkaoption.Meant(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); similarName != "" {
+	if similarName, _ := kafkaoption.SuggestName(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); similarName != "" {
 		return "; did you mean " + similarName + "?"
 	}
 	return ""

@@ -28,8 +28,8 @@ func checkUnlistedConfigReset(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, annotation := range []string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig} {
-		for _, name := range topicplan.Unlisted(in.old, in.topic, annotation, in.opts.Alterable) {
-			f := rule.Finding{Path: rule.AnnotationPath(annotation), Element: name, Value: name}
+		for _, name := range topicplan.ResetByAnnotationEdit(in.old, in.topic, annotation, in.opts.AlterableConfigs) {
+			f := rule.Finding{Path: rule.AnnotationPath(annotation), DedupKey: name, Value: name}
 			if !topicplan.DecidesRetention(name) {
 				f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka: set it in spec.config, unless that is intended", name)
 				found = append(found, f)

@@ -17,9 +17,9 @@ var deletionRules = []rule.Rule[input]{{
 	Summary: "A KafkaTopic with `sluice.dev/deletion-policy: protect` cannot be deleted. Unless Sluice manages the topic, neither can another " +
 		"resource for the same topic. To delete the topic, first remove the annotation. " +
 		"To delete only the resource, first annotate it with `strimzi.io/managed: \"false\"`.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "a deletion cannot be undone",
-	Check:          checkProtectedDeletion,
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "a deletion cannot be undone",
+	Check:                 checkProtectedDeletion,
 }}
 
 // ValidateDeletion returns the findings for the deletion of a KafkaTopic. If the KafkaTopic itself has
@@ -36,10 +36,10 @@ func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result
 // asks for.
 func checkProtectedDeletion(in input) []rule.Finding {
 	t := in.topic
-	if !effective.MayBeManaged(t) || t.DeletionTimestamp != nil {
+	if !effective.IsManageableByAnyOperator(t) || t.DeletionTimestamp != nil {
 		return nil
 	}
-	f := rule.Finding{Severity: rule.Refuse, Forbidden: true, Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}}}
+	f := rule.Finding{Severity: rule.Refuse, ShowAsForbiddenField: true, RecordLosses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}}}
 	switch protector := findProtector(t, duplicatesOf(t, in.related.Topics)); {
 	case protector == t:
 		f.Path, f.Value = rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), apiv1.DeletionPolicyProtect
@@ -49,7 +49,7 @@ func checkProtectedDeletion(in input) []rule.Finding {
 		if !t.Managed() {
 			f.Message += fmt.Sprintf(`; to keep the topic, first write %s: "false" in lowercase`, apiv1.AnnotationManaged)
 		}
-	case protector == nil, in.related.Guarded():
+	case protector == nil, in.related.SluiceIsOnlyTopicOperator():
 		return nil // the topic is unprotected, or only Sluice's controller writes to it and enforces the protection itself
 	case wasNeverManaged(t, protector):
 		return nil

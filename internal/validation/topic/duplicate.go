@@ -11,10 +11,10 @@ import (
 )
 
 var duplicateTopic = rule.Rule[input]{
-	Name:           "topic-duplicate",
-	Summary:        "Another KafkaTopic already manages the topic.",
-	AlwaysEnforced: "the resource would take over another tenant's topic",
-	Check:          checkDuplicate,
+	Name:                  "topic-duplicate",
+	Summary:               "Another KafkaTopic already manages the topic.",
+	AlwaysEnforcedBecause: "the resource would take over another tenant's topic",
+	Check:                 checkDuplicate,
 }
 
 // checkDuplicate refuses a second managed KafkaTopic for the same topic, because the two would undo each other's changes. An
@@ -24,7 +24,7 @@ var duplicateTopic = rule.Rule[input]{
 // ClaimedName is the name of the topic that a KafkaTopic already manages (status.topicName), or else the name that its spec
 // asks for.
 func checkDuplicate(in input) []rule.Finding {
-	if !effective.MayBeManaged(in.topic) {
+	if !effective.IsManageableByAnyOperator(in.topic) {
 		return nil
 	}
 	name := in.topic.ClaimedName()
@@ -67,7 +67,7 @@ func oldestManagingResource(in input, others []apiv1.KafkaTopic, matches func(to
 			// Skip the topics of other clusters. They occur when an update changes the cluster label: the old version of the
 			// resource is validated too, while others has the topics of the new cluster.
 			o.Labels[apiv1.LabelCluster] != in.topic.Labels[apiv1.LabelCluster],
-			o.DeletionTimestamp != nil, !effective.MayBeManaged(o), !matches(o.ClaimedName()):
+			o.DeletionTimestamp != nil, !effective.IsManageableByAnyOperator(o), !matches(o.ClaimedName()):
 			continue
 		}
 		if oldest == nil || compareOldestFirst(o, oldest) < 0 {

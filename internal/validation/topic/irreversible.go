@@ -28,9 +28,9 @@ var irreversibleRules = []rule.Rule[topicUpdate]{
 	lossRule("topic-cleanup-compacts", "The effective `cleanup.policy` gains `compact`, so Kafka keeps only the latest record of each key, and "+
 		"rejects records without a key.", loss.CompactionEnabled),
 	lossRule("topic-compaction-lag-shorter", "The effective `min.compaction.lag.ms` of a compacted topic decreases, so Kafka keeps less of the "+
-		"history of each key.", loss.ShorterHistory),
+		"history of each key.", loss.ShorterCompactionLag),
 	lossRule("topic-tombstone-retention-shorter", "The effective `delete.retention.ms` of a compacted topic decreases, so Kafka deletes tombstones "+
-		"sooner, and a slow consumer can miss that a key was deleted.", loss.ShorterTombstones),
+		"sooner, and a slow consumer can miss that a key was deleted.", loss.ShorterTombstoneRetention),
 	lossRule("topic-remote-storage-deleted", "Tiered storage is disabled with `remote.log.delete.on.disable`, so Kafka deletes the topic's "+
 		"records in remote storage.", loss.RemoteStorageDeleted),
 	partitionsAdded,
@@ -52,9 +52,9 @@ type topicUpdate struct {
 func checkIrreversible(in input) []rule.Finding {
 	u := topicUpdate{input: in, duplicates: duplicatesOf(in.topic, in.related.Topics)}
 	switch configs, hasLiveConfigs := in.liveConfigs(); {
-	case in.old == nil && in.related.Live == nil && len(u.duplicates) == 0:
+	case in.old == nil && in.related.LiveTopics == nil && len(u.duplicates) == 0:
 		return nil // there is nothing to compare with
-	case !effective.MayBeManaged(in.topic), in.topic.DeletionTimestamp != nil:
+	case !effective.IsManageableByAnyOperator(in.topic), in.topic.DeletionTimestamp != nil:
 		// No operator applies the configs of this resource, so no losses are expected.
 	case hasLiveConfigs:
 		u.expectedLosses, u.comparedWithKafka = in.lossesInKafka(configs), true
@@ -75,21 +75,21 @@ func (in input) refersToSameTopic() bool {
 }
 
 func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
-	if in.related.Live != nil {
-		configs, ok = in.related.Live.Configs[in.topic.EffectiveName()]
+	if in.related.LiveTopics != nil {
+		configs, ok = in.related.LiveTopics.Configs[in.topic.EffectiveName()]
 	}
 	return configs, ok
 }
 
 // lossesBetween returns the losses if an operator applies the manifest "to" to a topic that matches the manifest "from".
 func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
-	cluster := in.related.TopicCluster(in.opts)
+	cluster := in.related.TopicConfigContext(in.opts)
 	cluster.Operator = operator
 	clusterBefore := cluster
 	if in.related.OldKafka != nil {
-		clusterBefore.Defaults = effective.DefaultsOf(in.related.OldKafka)
+		clusterBefore.Defaults = effective.DefaultsFromKafkaSpec(in.related.OldKafka)
 	}
-	before, after := cluster.Update(clusterBefore.Present(from), from, to)
+	before, after := cluster.Update(clusterBefore.CurrentValues(from), from, to)
 	return loss.Compare(to.EffectiveName(), before, after)
 }
 
@@ -97,14 +97,14 @@ func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Ope
 // delete records.
 //
 // The result depends on the broker defaults that the topic inherits, which can differ between brokers. Also, a default that
-// changes in the Kafka resource either takes effect (DefaultsAfter) or is overridden by a dynamic broker config
-// (LastingDefaults). The function tries both cases for every broker, and keeps the worst result.
+// changes in the Kafka resource either takes effect (DefaultsAfterUpdate) or is overridden by a dynamic broker config
+// (DefaultsAfterUpdateWithOverrides). The function tries both cases for every broker, and keeps the worst result.
 func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Change) {
-	cluster, brokers, oldKafka, kafka := in.related.TopicCluster(in.opts), in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka
+	cluster, brokers, oldKafka, kafka := in.related.TopicConfigContext(in.opts), in.related.LiveTopics.Defaults, in.related.OldKafka, in.related.Kafka
 	for i, brokerDefaults := range brokers {
-		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfter(brokerDefaults, oldKafka, kafka),
-			effective.LastingDefaults(brokerDefaults, oldKafka, kafka)} {
-			before, after := cluster.Update(brokers.Observed(i, configs), in.old, in.topic)
+		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfterUpdate(brokerDefaults, oldKafka, kafka),
+			effective.DefaultsAfterUpdateWithOverrides(brokerDefaults, oldKafka, kafka)} {
+			before, after := cluster.Update(brokers.TopicValuesOnGroup(i, configs), in.old, in.topic)
 			changes = loss.Merge(changes, loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
 				if v := after(config); v.Source != effective.Inherited || in.omittedConfigHandling(config) != configKept {
 					return v
@@ -135,12 +135,12 @@ const (
 // a topic already had when Sluice took it over. Sluice lists those configs in the annotation sluice.dev/kept-config. The user's
 // manifests lack that annotation, so this function has to infer the answer.
 func (in input) omittedConfigHandling(config string) configHandling {
-	cluster := in.related.TopicCluster(in.opts)
-	managedBefore := in.refersToSameTopic() && effective.MayBeManaged(in.old)
+	cluster := in.related.TopicConfigContext(in.opts)
+	managedBefore := in.refersToSameTopic() && effective.IsManageableByAnyOperator(in.old)
 	switch {
 	case cluster.Operator == effective.Strimzi, in.refersToSameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
 		return configReset
-	case managedBefore, cluster.Operator == effective.Sluice && in.related.Live != nil && in.related.Live.KnowsOld:
+	case managedBefore, cluster.Operator == effective.Sluice && in.related.LiveTopics != nil && in.related.LiveTopics.HasOldManifests:
 		return configKept
 	}
 	return configResetUnlessTakenOver
@@ -168,7 +168,7 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[topicUpdate] {
 				consequence = "Sluice holds this change back if it would delete records, because the topic is protected"
 			}
 			return []rule.Finding{{
-				Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{c},
+				Path: topicConfigPath(c.Config), DedupKey: c.Config, Value: c.To.Text, RecordLosses: []loss.Change{c},
 				Message: c.Transition() + condition + ": " + consequence,
 			}}
 		}
@@ -189,10 +189,10 @@ func checkPartitionsAdded(u topicUpdate) []rule.Finding {
 	if u.refersToSameTopic() && ptr.Deref(u.old.Spec.Partitions, 0) != desired {
 		current = cmp.Or(u.old.Status.Partitions, ptr.Deref(u.old.Spec.Partitions, 0))
 	}
-	if live := u.related.Live; live != nil {
+	if live := u.related.LiveTopics; live != nil {
 		current = cmp.Or(live.Partitions[u.topic.EffectiveName()], current)
 	}
-	if current < 1 || desired <= current || !effective.MayBeManaged(u.topic) || u.topic.DeletionTimestamp != nil {
+	if current < 1 || desired <= current || !effective.IsManageableByAnyOperator(u.topic) || u.topic.DeletionTimestamp != nil {
 		return nil
 	}
 	return []rule.Finding{{

@@ -34,7 +34,7 @@ func checkMinISRAboveReplicas(in input) []rule.Finding {
 func MinISRFinding(opts rule.Options, path *field.Path, minISR, factor int64, factorName string) rule.Finding {
 	f := rule.Finding{
 		// The replication factor is part of the finding, so that an update that changes only the factor is reported, too.
-		Path: path, Element: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(minISR, 10),
+		Path: path, DedupKey: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(minISR, 10),
 		Message: fmt.Sprintf("higher than %s, which is %d, so writes with acks=all fail while any replica is down: "+
 			"set it to %d or less", factorName, factor, max(factor-1, 1)),
 	}

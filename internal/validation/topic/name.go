@@ -16,10 +16,10 @@ import (
 const maxTopicNameLength = 249
 
 var nameIllegal = rule.Rule[input]{
-	Name:    "topic-name-illegal",
-	Summary: "A topic's name must have 1 to 249 letters, digits, `.`, `_` and `-`, and cannot be `.` or `..`.",
-	Reads:   rule.ReadsValue,
-	Check:   checkNameIllegal,
+	Name:                   "topic-name-illegal",
+	Summary:                "A topic's name must have 1 to 249 letters, digits, `.`, `_` and `-`, and cannot be `.` or `..`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkNameIllegal,
 }
 
 // checkNameIllegal follows Topic.validate in Kafka's clients
@@ -66,11 +66,11 @@ func firstRune(s string) string {
 }
 
 var topicRenamed = rule.Rule[input]{
-	Name:           "topic-renamed",
-	Summary:        "A topic cannot be renamed.",
-	Needs:          rule.NeedsState,
-	AlwaysEnforced: "the new name could belong to another tenant's topic",
-	Check:          checkRenamed,
+	Name:                  "topic-renamed",
+	Summary:               "A topic cannot be renamed.",
+	Needs:                 rule.NeedsLiveClusterState,
+	AlwaysEnforcedBecause: "the new name could belong to another tenant's topic",
+	Check:                 checkRenamed,
 }
 
 // checkRenamed compares the topic name that the spec asks for (EffectiveName) with the name of the existing topic.
@@ -87,10 +87,10 @@ func checkRenamed(in input) []rule.Finding {
 }
 
 var nameInternal = rule.Rule[input]{
-	Name:    "topic-name-internal",
-	Summary: "Names that start with `__` are for Kafka's internal topics.",
-	Reads:   rule.ReadsValue,
-	Check:   checkNameInternal,
+	Name:                   "topic-name-internal",
+	Summary:                "Names that start with `__` are for Kafka's internal topics.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkNameInternal,
 }
 
 func checkNameInternal(in input) []rule.Finding {

@@ -11,10 +11,10 @@ import (
 )
 
 var partitionsRange = rule.Rule[input]{
-	Name:    "topic-partitions-range",
-	Summary: "The number of partitions must be at least 1.",
-	Reads:   rule.ReadsValue,
-	Check:   checkPartitionsRange,
+	Name:                   "topic-partitions-range",
+	Summary:                "The number of partitions must be at least 1.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkPartitionsRange,
 }
 
 // checkPartitionsRange requires a positive number that fits the INT32 of Kafka's CreateTopics request
@@ -39,7 +39,7 @@ func checkPartitionsRange(in input) []rule.Finding {
 var partitionsShrink = rule.Rule[input]{
 	Name:    "topic-partitions-shrink",
 	Summary: "The number of partitions cannot be decreased.",
-	Needs:   rule.NeedsState,
+	Needs:   rule.NeedsLiveClusterState,
 	Check:   checkPartitionsShrink,
 }
 

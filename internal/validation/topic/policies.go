@@ -33,7 +33,7 @@ func checkPolicies(in input) []rule.Finding {
 		return nil
 	}
 	return rule.Run(policyRules, policyInput{in, in.related.Policies.Check(policy.Request{
-		Topic: in.topic, Old: in.old, Status: in.currentStatus(), Cluster: in.related.TopicCluster(in.opts),
+		Topic: in.topic, Old: in.old, Status: in.currentStatus(), Cluster: in.related.TopicConfigContext(in.opts),
 		Kafka: in.related.Kafka, OldKafka: in.related.OldKafka, Usage: in.related.BudgetUsed,
 	})})
 }
@@ -46,7 +46,7 @@ func policyRule(name string, aspect policy.Aspect, summary string) rule.Rule[pol
 			if v.Aspect != aspect {
 				continue
 			}
-			f := rule.Finding{Path: in.pathOf(v), Element: v.Key, Value: v.Value, Message: v.Message(), Policy: v.Policy.Name, Suggestion: v.Suggestion}
+			f := rule.Finding{Path: in.pathOf(v), DedupKey: v.Key, Value: v.Value, Message: v.Message(), Policy: v.Policy.Name, Suggestion: v.Suggestion}
 			if !v.Policy.Warn {
 				f.Severity = rule.Refuse
 			}

@@ -29,7 +29,7 @@ import (
 //
 // KafkaTopic.EffectiveName is the topic name that the spec asks for. ClaimedName differs only after an attempt to rename the
 // topic, when it is still the existing topic's name. KafkaTopic.Managed says whether Sluice may apply a resource. It differs
-// from effective.MayBeManaged only for a spelling such as strimzi.io/managed: "False", which Strimzi does not recognize.
+// from effective.IsManageableByAnyOperator only for a spelling such as strimzi.io/managed: "False", which Strimzi does not recognize.
 
 // ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic. Package kafka has
 // a rule with the same name for changes of a Kafka.
@@ -40,9 +40,9 @@ var protectedChange = rule.Rule[topicUpdate]{
 	Summary: "The change can delete records of a topic with `sluice.dev/deletion-policy: protect`. This includes a change to a default that the " +
 		"topic inherits from its Kafka, a change of another resource for the same topic, and a handover to Strimzi's Topic Operator. " +
 		"To go ahead, first remove the annotation in a separate change. See [Protected topics](../data-loss.md#protected-topics).",
-	Needs:          rule.NeedsOldObject,
-	AlwaysEnforced: "deleted records cannot be restored",
-	Check:          checkProtectedChange,
+	Needs:                 rule.NeedsOldObject,
+	AlwaysEnforcedBecause: "deleted records cannot be restored",
+	Check:                 checkProtectedChange,
 }
 
 // checkProtectedChange tries each way in which an update can delete protected records, and returns the findings of the first
@@ -77,7 +77,7 @@ func findProtector(preferred *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *api
 // isProtectedBySluiceController reports whether, after this update, Sluice's topic controller will itself hold back changes
 // that delete records. It does so if the topic is still protected and no other operator writes to it.
 func (u topicUpdate) isProtectedBySluiceController() bool {
-	return u.related.Guarded() && findProtector(u.topic, u.duplicates) != nil
+	return u.related.SluiceIsOnlyTopicOperator() && findProtector(u.topic, u.duplicates) != nil
 }
 
 // refuseLossyEdit refuses an edit that can delete records of a protected topic. It also checks a resource that is paused,
@@ -96,7 +96,7 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 	case u.refersToSameTopic() && !statusShowsNotApplied(u.old):
 		// The controller checks the change again, so only evident losses are refused: those whose old and new values are both
 		// known.
-		changes = slices.DeleteFunc(u.lossesBetween(u.old, u.topic, effective.Sluice), func(c loss.Change) bool { return !c.Evident() })
+		changes = slices.DeleteFunc(u.lossesBetween(u.old, u.topic, effective.Sluice), func(c loss.Change) bool { return !c.IsLikelyWithKnownValues() })
 	}
 	if protector == nil {
 		return nil
@@ -106,7 +106,7 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 	// because pausing is how a user prevents such a loss.
 	if u.comparedWithKafka && !apiv1.Paused(u.topic) && (u.old == nil || mayWriteRetentionConfigs(u.old, u.topic)) {
 		for _, c := range u.expectedLosses {
-			if !u.sluiceMayKeepConfig(c) && (c.Evident() || !u.isProtectedBySluiceController()) &&
+			if !u.sluiceMayKeepConfig(c) && (c.IsLikelyWithKnownValues() || !u.isProtectedBySluiceController()) &&
 				!slices.ContainsFunc(changes, hasSameCauseAs(c)) {
 				changes = append(changes, c)
 			}
@@ -133,9 +133,9 @@ func statusShowsNotApplied(t *apiv1.KafkaTopic) bool {
 	})
 }
 
-// InEffect reports whether a topic can be assumed to match its resource. A manifest without a status is assumed to be applied.
-func InEffect(t *apiv1.KafkaTopic) bool {
-	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (!topicplan.HasReport(t) || topicplan.Applied(t))
+// IsSpecApplied reports whether a topic can be assumed to match its resource. A manifest without a status is assumed to be applied.
+func IsSpecApplied(t *apiv1.KafkaTopic) bool {
+	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (!topicplan.HasTopicStatus(t) || topicplan.AllConfigsApplied(t))
 }
 
 // mayWriteRetentionConfigs reports whether an update can make an operator write the configs that decide which records are
@@ -149,7 +149,7 @@ func mayWriteRetentionConfigs(old, t *apiv1.KafkaTopic) bool {
 				all[name] = value
 			}
 		}
-		for _, name := range loss.Configs {
+		for _, name := range loss.CleanupConfigNames {
 			all[name] = string(t.Spec.Config[name].Raw)
 		}
 		return all
@@ -163,11 +163,11 @@ func mayWriteRetentionConfigs(old, t *apiv1.KafkaTopic) bool {
 // For example, a paused resource says 1 day of retention, while the topic really has 30 days. An update removes the protection
 // and unpauses the resource. The old and the new spec are equal, but the controller would then delete 29 days of records.
 func (u topicUpdate) refuseUnprotectWithOtherChanges() []rule.Finding {
-	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !mayWriteRetentionConfigs(u.old, u.topic) {
+	if !u.old.Protected() || u.topic.Protected() || IsSpecApplied(u.old) || !mayWriteRetentionConfigs(u.old, u.topic) {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
 		Message: "this update lifts the protection together with other changes, while the topic in Kafka might retain more records than spec.config allows: " +
 			"keep the annotation, or remove it in a separate change",
 	}}
@@ -176,16 +176,16 @@ func (u topicUpdate) refuseUnprotectWithOtherChanges() []rule.Finding {
 // startsManaging reports whether the update may cause an operator to start applying the resource to its topic.
 func (u topicUpdate) startsManaging() bool {
 	if u.old == nil {
-		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // a resource with a status was managed before
+		return effective.IsManageableByAnyOperator(u.topic) && len(u.topic.Status.Conditions) == 0 // a resource with a status was managed before
 	}
-	return effective.MayBeManaged(u.topic) && (!effective.MayBeManaged(u.old) || u.related.Former != nil || u.old.ClaimedName() != u.topic.ClaimedName())
+	return effective.IsManageableByAnyOperator(u.topic) && (!effective.IsManageableByAnyOperator(u.old) || u.related.InPreviousCluster != nil || u.old.ClaimedName() != u.topic.ClaimedName())
 }
 
 // refuseLossyTakeover refuses to let Strimzi start applying this resource to a protected topic if that can delete records. The
 // topic's current configs come from one of the duplicates, so the resource is compared with each of them.
 func (u topicUpdate) refuseLossyTakeover() []rule.Finding {
 	protector := findProtector(u.topic, u.duplicates)
-	if protector == nil || u.related.Guarded() || !u.startsManaging() {
+	if protector == nil || u.related.SluiceIsOnlyTopicOperator() || !u.startsManaging() {
 		return nil
 	}
 	var changes []loss.Change
@@ -203,7 +203,7 @@ func (u topicUpdate) refuseManagingDuringDeletion() []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged),
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged),
 		Message: fmt.Sprintf("this resource is being deleted, so managing the topic again could delete it, but %s: wait until the resource is gone",
 			u.describeProtection(protector)),
 	}}
@@ -212,13 +212,13 @@ func (u topicUpdate) refuseManagingDuringDeletion() []rule.Finding {
 // checkEndOfManagement checks an update after which a resource is no longer applied to its topic, because it becomes unmanaged
 // or its cluster label changes. A duplicate may then take the topic over, or the topic stays behind without protection.
 func (u topicUpdate) checkEndOfManagement() []rule.Finding {
-	if u.related.Former == nil {
-		return u.refuseLossySuccessor(!effective.MayBeManaged(u.topic))
+	if u.related.InPreviousCluster == nil {
+		return u.refuseLossySuccessor(!effective.IsManageableByAnyOperator(u.topic))
 	}
 	// The cluster label changes. related.Former has the objects of the cluster that the old label names.
 	inOldCluster := u
 	inOldCluster.related, inOldCluster.duplicates, inOldCluster.expectedLosses =
-		*u.related.Former, duplicatesOf(u.old, u.related.Former.Topics), nil
+		*u.related.InPreviousCluster, duplicatesOf(u.old, u.related.InPreviousCluster.Topics), nil
 	if found := inOldCluster.refuseLossySuccessor(true); len(found) > 0 {
 		return found
 	}
@@ -230,10 +230,10 @@ func (u topicUpdate) checkEndOfManagement() []rule.Finding {
 	}
 	f := rule.Finding{Path: rule.ClusterLabelPath(), Value: u.topic.Labels[apiv1.LabelCluster], Message: fmt.Sprintf(
 		"the topic %s stays in the cluster %s, and this resource no longer protects it there", u.old.Status.TopicName, u.old.Labels[apiv1.LabelCluster])}
-	if inOldCluster.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
+	if inOldCluster.related.TopicOperator() == effective.Strimzi && effective.IsManageableByAnyOperator(u.old) {
 		// This is refused, because changing the label back later would make Strimzi apply the resource to the topic again, and
 		// no rule would check that for a loss of records.
-		f.Severity, f.Forbidden = rule.Refuse, true
+		f.Severity, f.ShowAsForbiddenField = rule.Refuse, true
 		f.Message += fmt.Sprintf(`: if this is intended, first annotate the resource %s: "false" in a separate change`, apiv1.AnnotationManaged)
 	}
 	return []rule.Finding{f}
@@ -244,11 +244,11 @@ func (u topicUpdate) checkEndOfManagement() []rule.Finding {
 // resource, Strimzi already applies that duplicate, and nothing changes.
 func (u topicUpdate) refuseLossySuccessor(stopsManaging bool) []rule.Finding {
 	protector := findProtector(u.old, u.duplicates)
-	if !stopsManaging || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {
+	if !stopsManaging || !effective.IsManageableByAnyOperator(u.old) || protector == nil || u.related.SluiceIsOnlyTopicOperator() {
 		return nil
 	}
 	for _, other := range u.duplicates {
-		if !effective.MayBeManaged(other) {
+		if !effective.IsManageableByAnyOperator(other) {
 			continue
 		}
 		if other.CreationTimestamp.Before(&u.old.CreationTimestamp) {
@@ -257,7 +257,7 @@ func (u topicUpdate) refuseLossySuccessor(stopsManaging bool) []rule.Finding {
 		if changes := u.possibleLosses(u.old, other); len(changes) > 0 {
 			c := changes[0]
 			return []rule.Finding{{
-				Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged), Losses: changes[:1],
+				Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged), RecordLosses: changes[:1],
 				Message: fmt.Sprintf("KafkaTopic %s would take the topic over, so %s %s and %s, but %s: first give that resource the same configs",
 					qualifiedName(other), c.Config, c.Transition(), c.Consequence(), u.describeProtection(protector)),
 			}}
@@ -284,8 +284,8 @@ func (u topicUpdate) refuseLosses(changes []loss.Change, protector *apiv1.KafkaT
 			unknownClusterHint = "; the change may be harmless, but its cluster is unknown (sluice validate needs the Kafka's manifest, or --external-cluster)"
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text,
-			Losses: []loss.Change{reportedLoss},
+			Severity: rule.Refuse, ShowAsForbiddenField: true, Path: topicConfigPath(c.Config), DedupKey: c.Config, Value: c.To.Text,
+			RecordLosses: []loss.Change{reportedLoss},
 			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change%s",
 				c.Transition(), c.Consequence(), u.describeProtection(protector), apiv1.AnnotationDeletionPolicy, unknownClusterHint),
 		})

@@ -16,10 +16,10 @@ import (
 )
 
 var replicasRange = rule.Rule[input]{
-	Name:    "topic-replicas-range",
-	Summary: "The replication factor must be between 1 and 32767.",
-	Reads:   rule.ReadsValue,
-	Check:   checkReplicasRange,
+	Name:                   "topic-replicas-range",
+	Summary:                "The replication factor must be between 1 and 32767.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkReplicasRange,
 }
 
 // checkReplicasRange requires a positive replication factor that fits the INT16 of Kafka's CreateTopics request
@@ -43,10 +43,10 @@ var replicasAboveBrokers = rule.Rule[input]{
 
 func checkReplicasAboveBrokers(in input) []rule.Finding {
 	r := in.topic.Spec.Replicas
-	if r == nil || !in.related.AllPools {
+	if r == nil || !in.related.HasAllPools {
 		return nil
 	}
-	brokers, known := nodepool.DesiredBrokers(in.related.StayingPools())
+	brokers, known := nodepool.DesiredBrokers(in.related.PoolsNotBeingDeleted())
 	if !known || *r <= brokers {
 		return nil
 	}
@@ -72,7 +72,7 @@ func changesReplicationFactor(topic, old *apiv1.KafkaTopic) bool {
 var replicasWithoutEngine = rule.Rule[input]{
 	Name:    "topic-replicas-without-engine",
 	Summary: "The update changes the replication factor, but nothing is configured to move the replicas.",
-	Needs:   rule.NeedsState,
+	Needs:   rule.NeedsLiveClusterState,
 	Check:   checkReplicasWithoutEngine,
 }
 
@@ -96,7 +96,7 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 func (in input) explainMissingEngine() (why, fix string) {
 	k := in.related.Kafka
 	switch operator := effective.AssumedOperator(k); {
-	case in.related.External && !in.related.ReplicasEngine:
+	case in.related.External && !in.related.MayMoveReplicas:
 		return "Sluice does not move replicas in this external cluster", "set replicasEngine: builtin in its entry of the chart's externalClusters"
 	case operator == effective.Strimzi && !k.TopicsHandedOver() && k.Spec.CruiseControl == nil:
 		return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"

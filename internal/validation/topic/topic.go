@@ -27,8 +27,8 @@ type input struct {
 func newInput(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) input {
 	// An external cluster can have its own list of the topic configs that Sluice may alter, which replaces the operator's
 	// list.
-	if related.Alterable != nil {
-		opts.Alterable = *related.Alterable
+	if related.AlterableConfigs != nil {
+		opts.AlterableConfigs = *related.AlterableConfigs
 	}
 	return input{
 		topic: topic, old: old, related: related, opts: opts,
@@ -64,9 +64,9 @@ var rules = []rule.Rule[input]{
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	in := input{topic: topic, old: old, related: related, opts: opts}
 	isUpdate := old != nil
-	newFaults := rule.Changes(topic, old, isUpdate, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
+	newFaults := rule.FindNewFaults(topic, old, isUpdate, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
-		if !effective.MayBeManaged(topic) {
+		if !effective.IsManageableByAnyOperator(topic) {
 			rule.OnlyWarn(found)
 		}
 		return found

@@ -28,8 +28,8 @@ func checkConfigNotApplied(in input) []rule.Finding {
 	// Only names that look like typos are reported if Sluice may not know the Kafka version, or if the cluster
 	// is external. An external cluster may be a Kafka-compatible service with configs of its own, which Sluice adds to this
 	// annotation when it starts to manage a topic.
-	found := in.unknownConfigFindings(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
-		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
+	found := in.unknownConfigFindings(unmanaged, in.versions.MayBeUnknownVersion || in.related.External, func(name string) rule.Finding {
+		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), DedupKey: name, Value: name}
 	})
 	managedBySluice := in.related.TopicOperator() == effective.Sluice
 	config := in.topic.Spec.Config
@@ -40,13 +40,13 @@ func checkConfigNotApplied(in input) []rule.Finding {
 		case isUnmanaged:
 			why = fmt.Sprintf("not applied, because the annotation %s lists this option: remove it there or here",
 				apiv1.AnnotationUnmanagedConfig)
-		case managedBySluice && !in.opts.Alterable.Allows(key):
+		case managedBySluice && !in.opts.AlterableConfigs.Allows(key):
 			why = fmt.Sprintf("set when the topic is created, but later changes are not applied: the operator may only alter %s; "+
-				"to change that, add the option to %s", in.opts.Alterable, in.opts.Alterable.Setting())
+				"to change that, add the option to %s", in.opts.AlterableConfigs, in.opts.AlterableConfigs.Setting())
 		default:
 			continue
 		}
-		found = append(found, rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: why})
+		found = append(found, rule.Finding{Path: topicConfigPath(key), DedupKey: key, Value: kafkaoption.Text(config[key]), Message: why})
 	}
 	return found
 }

@@ -22,7 +22,7 @@ import (
 type Value struct {
 	Path *field.Path
 	// element is like Path, but identifies list items by name instead of by index, as in .plugins[debezium].name. An update is
-	// refused only for findings that the old object did not have, and findings are matched by this text (Finding.Element). With
+	// refused only for findings that the old object did not have, and findings are matched by this text (Finding.DedupKey). With
 	// indexes, reordering a list would make an existing finding look new.
 	element string
 	content any
@@ -69,9 +69,9 @@ func (v Value) Key(key string) Value {
 	return Value{Path: v.Path.Key(key), element: v.element + "[" + key + "]", content: fields[key]}
 }
 
-// Items returns all items of a list. nameField is the field that identifies an item in findings, such as "name" or
+// ItemsIdentifiedBy returns all items of a list. nameField is the field that identifies an item in findings, such as "name" or
 // "source.alias". It may be empty.
-func (v Value) Items(nameField string) []Value {
+func (v Value) ItemsIdentifiedBy(nameField string) []Value {
 	list, _ := v.content.([]any)
 	items := make([]Value, len(list))
 	for i, content := range list {
@@ -139,7 +139,7 @@ func (v Value) Refuse(message string) rule.Finding {
 
 // Warn is like Refuse, but the finding is only a warning.
 func (v Value) Warn(message string) rule.Finding {
-	f := rule.Finding{Path: v.Path, Element: v.element, Message: message}
+	f := rule.Finding{Path: v.Path, DedupKey: v.element, Message: message}
 	switch {
 	case v.IsScalar():
 		f.Value = cmp.Or(v.Text(), `""`)

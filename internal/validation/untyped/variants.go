@@ -7,24 +7,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Variants describes an object whose field "type" decides which other fields it has. The key is the type. Strimzi's CRDs allow
+// FieldRulesByType describes an object whose field "type" decides which other fields it has. The key is the type. Strimzi's CRDs allow
 // the fields of all types, and require none of them.
-type Variants map[string]Variant
+type FieldRulesByType map[string]FieldRules
 
-// Variant lists the fields that one value of "type" requires or ignores.
-type Variant struct {
-	// Needs are the required fields, as dot-separated paths. Strimzi's operator rejects a resource that lacks one.
-	Needs []string
-	// NeedsText are the required fields that also must not be empty.
-	NeedsText []string
-	// Ignores are the fields that belong to other types, and have no effect with this type. Strimzi's operator reports them as
+// FieldRules lists the fields that one value of "type" requires or ignores.
+type FieldRules struct {
+	// RequiredFields are the required fields, as dot-separated paths. Strimzi's operator rejects a resource that lacks one.
+	RequiredFields []string
+	// RequiredNonEmptyFields are the required fields that also must not be empty.
+	RequiredNonEmptyFields []string
+	// FieldsWithoutEffect are the fields that belong to other types, and have no effect with this type. Strimzi's operator reports them as
 	// unknown (ValidationVisitor in Strimzi's operator-common).
-	Ignores []string
+	FieldsWithoutEffect []string
 }
 
 // Check returns a refusal for each required field that the object lacks, and a warning for each field that is set although the
 // object's type ignores it. It returns nil if the object does not exist.
-func (all Variants) Check(v Value) []rule.Finding {
+func (all FieldRulesByType) Check(v Value) []rule.Finding {
 	if !v.Exists() {
 		return nil
 	}
@@ -35,17 +35,17 @@ func (all Variants) Check(v Value) []rule.Finding {
 	refuseMissing := func(field Value) {
 		found = append(found, field.Refuse(fmt.Sprintf("Strimzi rejects the type %s without it: set it", words.Quote(typeName))))
 	}
-	for _, path := range variant.Needs {
+	for _, path := range variant.RequiredFields {
 		if field := v.Get(path); !field.Exists() {
 			refuseMissing(field)
 		}
 	}
-	for _, path := range variant.NeedsText {
+	for _, path := range variant.RequiredNonEmptyFields {
 		if field := v.Get(path); field.IsEmpty() {
 			refuseMissing(field)
 		}
 	}
-	for _, field := range variant.Ignores {
+	for _, field := range variant.FieldsWithoutEffect {
 		if v.Has(field) {
 			found = append(found, v.Get(field).Warn(fmt.Sprintf("Strimzi ignores it with the type %s: remove it, or change the type",
 				words.Quote(typeName))))

@@ -10,23 +10,23 @@ import (
 )
 
 var aclIncomplete = rule.Rule[input]{
-	Name:    "user-acl",
-	Summary: "An ACL needs the name of its topic, group or transactional ID. In `v1beta2` it needs either `operations` or `operation`.",
-	Reads:   rule.ReadsValue,
-	Check:   checkACLs,
+	Name:                   "user-acl",
+	Summary:                "An ACL needs the name of its topic, group or transactional ID. In `v1beta2` it needs either `operations` or `operation`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkACLs,
 }
 
 // namedResourceTypes are the ACL resource types that need a name. Strimzi rejects a missing name (SimpleAclRuleResource), and
 // Kafka rejects an empty name (AclControlManager).
-var namedResourceTypes = untyped.Variants{
-	"topic":           {NeedsText: []string{"name"}},
-	"group":           {NeedsText: []string{"name"}},
-	"transactionalId": {NeedsText: []string{"name"}},
+var namedResourceTypes = untyped.FieldRulesByType{
+	"topic":           {RequiredNonEmptyFields: []string{"name"}},
+	"group":           {RequiredNonEmptyFields: []string{"name"}},
+	"transactionalId": {RequiredNonEmptyFields: []string{"name"}},
 }
 
 func checkACLs(in input) []rule.Finding {
 	var found []rule.Finding
-	for _, acl := range in.spec.Get("authorization.acls").Items("resource.name") {
+	for _, acl := range in.spec.Get("authorization.acls").ItemsIdentifiedBy("resource.name") {
 		found = append(found, namedResourceTypes.Check(acl.Get("resource"))...)
 		switch hasOperation, hasOperations := acl.Has("operation"), acl.Has("operations"); {
 		case hasOperation && hasOperations:

@@ -13,21 +13,21 @@ var authentication = rule.Rule[input]{
 	Name: "user-authentication",
 	Summary: "The name of a user with `tls` authentication is limited to 64 characters. A `password` requires `scram-sha-512` authentication and the " +
 		"name and key of a Secret.",
-	Reads: rule.ReadsValue,
-	Check: checkAuthentication,
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkAuthentication,
 }
 
 // maxCommonNameLength is the maximum length of the common name in an X.509 certificate (ub-common-name in RFC 5280). A TLS user's
 // name becomes the common name of its certificate.
 const maxCommonNameLength = 64
 
-var typesWithoutPassword = untyped.Variants{
-	"tls":          {Ignores: []string{"password"}},
-	"tls-external": {Ignores: []string{"password"}},
+var typesWithoutPassword = untyped.FieldRulesByType{
+	"tls":          {FieldsWithoutEffect: []string{"password"}},
+	"tls-external": {FieldsWithoutEffect: []string{"password"}},
 }
 
-var typesWithPassword = untyped.Variants{
-	"scram-sha-512": {NeedsText: []string{"password.valueFrom.secretKeyRef.name", "password.valueFrom.secretKeyRef.key"}},
+var typesWithPassword = untyped.FieldRulesByType{
+	"scram-sha-512": {RequiredNonEmptyFields: []string{"password.valueFrom.secretKeyRef.name", "password.valueFrom.secretKeyRef.key"}},
 }
 
 // checkAuthentication checks that a password fits the authentication type and has a complete Secret reference, and that a TLS

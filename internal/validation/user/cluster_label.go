@@ -13,10 +13,10 @@ var clusterLabelUnknown = rule.Rule[input]{
 }
 
 var clusterLabelMissing = rule.Rule[input]{
-	Name:    "user-cluster-label-missing",
-	Summary: "Without the `strimzi.io/cluster` label, the user is not created, unless a standalone user operator selects it by other labels.",
-	Reads:   rule.ReadsSection,
-	Check:   checkClusterLabelMissing,
+	Name:                   "user-cluster-label-missing",
+	Summary:                "Without the `strimzi.io/cluster` label, the user is not created, unless a standalone user operator selects it by other labels.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	Check:                  checkClusterLabelMissing,
 }
 
 func checkClusterLabelMissing(in input) []rule.Finding {

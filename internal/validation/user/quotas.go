@@ -9,10 +9,10 @@ import (
 )
 
 var quotaOutOfRange = rule.Rule[input]{
-	Name:    "user-quota",
-	Summary: "A quota must be greater than 0. Byte rates and the request percentage must be less than 2³¹.",
-	Reads:   rule.ReadsValue,
-	Check:   checkQuotas,
+	Name:                   "user-quota",
+	Summary:                "A quota must be greater than 0. Byte rates and the request percentage must be less than 2³¹.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkQuotas,
 }
 
 // quotaMaximums has the largest value of each quota, which follows from its Java type in Strimzi's KafkaUserQuotas.
@@ -36,7 +36,7 @@ func checkQuotas(in input) []rule.Finding {
 		value := in.spec.Get("quotas").Get(q.name)
 		switch n, ok := value.Number(); {
 		case !ok:
-		case n == 0 && untyped.IsOld(in.user.TypeMeta):
+		case n == 0 && untyped.HasAPIVersionBeforeV1(in.user.TypeMeta):
 			found = append(found, value.Warn("with KRaft, Kafka rejects a quota of 0: raise it, or remove it for no limit"))
 		case n == 0:
 			found = append(found, value.Refuse("Kafka rejects a quota of 0: raise it, or remove it for no limit"))

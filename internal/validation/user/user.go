@@ -30,7 +30,7 @@ var rules = []rule.Rule[input]{
 
 // Validate returns the findings for a user; old is nil on creation.
 func Validate(user, old *untyped.Object, related rule.Related) rule.Result {
-	return rule.Changes(user, old, old != nil, func(u, _ *untyped.Object) []rule.Finding {
+	return rule.FindNewFaults(user, old, old != nil, func(u, _ *untyped.Object) []rule.Finding {
 		in := input{user: u, spec: untyped.Spec(u.Spec.Raw), related: related}
 		// Package component has the checks that all of Strimzi's kinds share. For a user, they look for reserved labels and
 		// annotations in spec.template, which describes the user's Secret.

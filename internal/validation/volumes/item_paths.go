@@ -12,11 +12,11 @@ import (
 )
 
 var templatedVolumeItemsCollide = rule.Rule[podTemplate]{
-	Name:         "templated-volume-items-collide",
-	Summary:      "Two items of a volume have the same path.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkTemplatedVolumeItemsCollide,
+	Name:                   "templated-volume-items-collide",
+	Summary:                "Two items of a volume have the same path.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplatedVolumeItemsCollide,
 }
 
 func checkTemplatedVolumeItemsCollide(p podTemplate) []rule.Finding {
@@ -67,7 +67,7 @@ func checkItemPathCollisions(itemsPath *field.Path, volume string, items []corev
 			found = append(found, rule.Finding{
 				// Element names the volume and not the item. An update is refused only for new findings, and swapping the two
 				// items must not make an existing finding look new.
-				Severity: rule.Refuse, Path: itemsPath.Index(i).Child("path"), Element: volume, Value: file,
+				Severity: rule.Refuse, Path: itemsPath.Index(i).Child("path"), DedupKey: volume, Value: file,
 				Message: fmt.Sprintf("for node %d, items[%d] has this path too: give each item its own", n.ID, j),
 			})
 		}

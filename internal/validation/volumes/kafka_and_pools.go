@@ -135,7 +135,7 @@ func (m poolMount) path() *field.Path {
 // parsedKafka is a Kafka with its templated volumes, which are parsed once for all pools.
 type parsedKafka struct {
 	kafka     *apiv1.Kafka
-	templated templating.Applied
+	templated templating.VolumeList
 	parseErr  error
 }
 

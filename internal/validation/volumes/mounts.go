@@ -39,8 +39,8 @@ var mountPlaceholder = rule.Rule[podTemplate]{
 	Name: "mount-placeholder",
 	Summary: "Placeholders are not replaced in mounts, which are identical on every node. If the mounted volume is not templated, the rule only " +
 		"warns.",
-	StopsCluster: true,
-	Check:        checkMountPlaceholder,
+	BlocksPodUpdates: true,
+	Check:            checkMountPlaceholder,
 }
 
 // checkMountPlaceholder reports placeholders such as {nodeId} in a mount. They are replaced only in the source of a templated
@@ -59,7 +59,7 @@ func checkMountPlaceholder(p podTemplate) []rule.Finding {
 			if templated == nil {
 				templated = podTemplate{templated: p.templated}.volumeNames()
 			}
-			f := rule.Finding{Path: m.pathOfField(t.name), Element: m.findingElement(), Value: t.text,
+			f := rule.Finding{Path: m.pathOfField(t.name), DedupKey: m.findingElement(), Value: t.text,
 				Message: why + "; mounts are the same on every node: use placeholders in the name of the volume's Secret, ConfigMap or claim"}
 			if templated[m.Name] && templating.HasPlaceholder(t.text) {
 				f.Severity = rule.Refuse
@@ -71,12 +71,12 @@ func checkMountPlaceholder(p podTemplate) []rule.Finding {
 }
 
 var mountPath = rule.Rule[podTemplate]{
-	Name:           "mount-path",
-	Summary:        "Volumes must be mounted at `/mnt` or below, where they cannot hide files of the image.",
-	Reads:          rule.ReadsValue,
-	StopsCluster:   true,
-	AlwaysEnforced: "a mount can replace the programs, certificates or data of a node",
-	Check:          checkMountPath,
+	Name:                   "mount-path",
+	Summary:                "Volumes must be mounted at `/mnt` or below, where they cannot hide files of the image.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	AlwaysEnforcedBecause:  "a mount can replace the programs, certificates or data of a node",
+	Check:                  checkMountPath,
 }
 
 func checkMountPath(p podTemplate) []rule.Finding {
@@ -92,17 +92,17 @@ func checkMountPath(p podTemplate) []rule.Finding {
 			why = fmt.Sprintf("the path resolves to %s, but %s", words.Quote(clean), why)
 		}
 		found = append(found, rule.Finding{Severity: rule.Refuse, Path: m.pathOfField("mountPath"),
-			Element: m.findingElement(), Value: m.MountPath, Message: why})
+			DedupKey: m.findingElement(), Value: m.MountPath, Message: why})
 	})
 	return found
 }
 
 var mountPathDuplicate = rule.Rule[podTemplate]{
-	Name:         "mount-path-duplicate",
-	Summary:      "A container mounts two volumes at the same path.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkMountPathDuplicate,
+	Name:                   "mount-path-duplicate",
+	Summary:                "A container mounts two volumes at the same path.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkMountPathDuplicate,
 }
 
 func checkMountPathDuplicate(p podTemplate) []rule.Finding {
@@ -120,7 +120,7 @@ func checkMountPathDuplicate(p podTemplate) []rule.Finding {
 				found = append(found, rule.Finding{
 					// Element names the container and not the mount. An update is refused only for new findings, and swapping
 					// the two mounts must not make an existing finding look new.
-					Severity: rule.Refuse, Path: c.path.Index(i).Child("mountPath"), Element: c.name, Value: clean,
+					Severity: rule.Refuse, Path: c.path.Index(i).Child("mountPath"), DedupKey: c.name, Value: clean,
 					Message: fmt.Sprintf("volumeMounts[%d] of this container has this path too: use another one", j),
 				})
 			}

@@ -13,11 +13,11 @@ import (
 )
 
 var mountWithoutVolume = rule.Rule[podTemplate]{
-	Name:         "mount-of-no-volume",
-	Summary:      "A container mounts a volume that does not exist, and Kubernetes would reject the pods.",
-	Kinds:        []string{apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
-	StopsCluster: true,
-	Check:        checkMountWithoutVolume,
+	Name:             "mount-of-no-volume",
+	Summary:          "A container mounts a volume that does not exist, and Kubernetes would reject the pods.",
+	Kinds:            []string{apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
+	BlocksPodUpdates: true,
+	Check:            checkMountWithoutVolume,
 }
 
 // checkMountWithoutVolume refuses a mount whose volume does not exist. It checks only a resource that defines all volumes of its
@@ -37,7 +37,7 @@ func checkMountWithoutVolume(p podTemplate) []rule.Finding {
 			existingNamesHint = describeExistingVolumes(names)
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: m.pathOfField("name"), Element: m.findingElement(), Value: m.Name,
+			Severity: rule.Refuse, Path: m.pathOfField("name"), DedupKey: m.findingElement(), Value: m.Name,
 			Message: fmt.Sprintf("there is no volume %s, and Kubernetes would reject the pods: add it to %s, or correct the name%s%s",
 				words.Quote(m.Name), p.templatedListPath, existingNamesHint,
 				droppedFieldHint(len(p.templated) > 0 || p.fromAnnotation || p.runBySluice)),
@@ -61,7 +61,7 @@ func describeExistingVolumes(names map[string]bool) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " (there are " + words.List(slices.Sorted(maps.Keys(names)), words.Few) + ")"
+	return " (there are " + words.List(slices.Sorted(maps.Keys(names)), words.DefaultListLimit) + ")"
 }
 
 var templatedVolumeRemoved = rule.Rule[podTemplate]{
@@ -90,7 +90,7 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	p.eachMount(func(m mount) {
 		if removedNames[m.Name] {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: m.pathOfField("name"), Element: m.findingElement(), Value: m.Name,
+				Severity: rule.Refuse, Path: m.pathOfField("name"), DedupKey: m.findingElement(), Value: m.Name,
 				Message: fmt.Sprintf("this update removes the templated volume %s, which is still mounted here: remove the mount too", words.Quote(m.Name)),
 			})
 		}
@@ -101,10 +101,10 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 // kafkaMountWithoutVolume, like every rule named join-..., checks a Kafka together with its node pools. These resources can be
 // applied in any order, so the findings are only warnings until the operator has reconciled the Kafka.
 var kafkaMountWithoutVolume = rule.Rule[kafkaWithPools]{
-	Name:         "join-mount-of-no-volume",
-	Summary:      "A container mounts a volume that neither the node pool nor its Kafka defines.",
-	StopsCluster: true,
-	Check:        checkKafkaMountWithoutVolume,
+	Name:             "join-mount-of-no-volume",
+	Summary:          "A container mounts a volume that neither the node pool nor its Kafka defines.",
+	BlocksPodUpdates: true,
+	Check:            checkKafkaMountWithoutVolume,
 }
 
 // checkKafkaMountWithoutVolume reports a mount once, for the first pool that lacks its
@@ -126,7 +126,7 @@ func checkKafkaMountWithoutVolume(in kafkaWithPools) []rule.Finding {
 				continue
 			}
 			reported[element] = true
-			found = append(found, rule.Finding{Severity: rule.Refuse, Joining: true, Path: at, Element: element, Value: m.name, Message: message + c.droppedFieldHint()})
+			found = append(found, rule.Finding{Severity: rule.Refuse, DependsOnOtherObject: true, Path: at, DedupKey: element, Value: m.name, Message: message + c.droppedFieldHint()})
 		}
 	}
 	return found
@@ -141,7 +141,7 @@ func checkPoolMountWithoutVolume(in poolWithKafka) []rule.Finding {
 	var found []rule.Finding
 	for _, m := range in.mountsWithoutVolume() {
 		f := rule.Finding{
-			Severity: rule.Refuse, Joining: true, Path: m.path(), Element: m.containerField + "/" + m.name, Value: m.name,
+			Severity: rule.Refuse, DependsOnOtherObject: true, Path: m.path(), DedupKey: m.containerField + "/" + m.name, Value: m.name,
 			Message: fmt.Sprintf("neither this pool nor Kafka %s has a volume named %s: add it to a pod template, or correct the name",
 				in.kafka.Name, words.Quote(m.name)),
 		}

@@ -36,13 +36,13 @@ func nodesInheritingTemplatedVolumes(mergedPools []poolVolumes, related rule.Rel
 
 // futureNodeIDs returns the IDs of the nodes that each pool will get, by pool name. It returns nil unless all pools are known.
 func futureNodeIDs(pools []*apiv1.KafkaNodePool, related rule.Related) map[string][]int32 {
-	if !related.AllPools {
+	if !related.HasAllPools {
 		return nil
 	}
 	// Assign uses wasBroker only to find the nodes that lose the broker role. That does not affect the added IDs.
 	wasBroker := func(*apiv1.KafkaNodePool) bool { return false }
 	added := make(map[string][]int32, len(pools))
-	for name, a := range related.Assign(pools, wasBroker) {
+	for name, a := range related.PredictNodeIDs(pools, wasBroker) {
 		added[name] = a.Added
 	}
 	return added

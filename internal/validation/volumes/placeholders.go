@@ -91,11 +91,11 @@ func describeInvalidBraces(s string) string {
 const placeholderAdvice = "use " + templating.PlaceholderNodeID + " or " + templating.PlaceholderNodePodName
 
 var templatedVolumePlaceholder = rule.Rule[podTemplate]{
-	Name:         "templated-volume-placeholder",
-	Summary:      "The only valid placeholders are `{nodeId}` and `{nodePodName}`. Other braces in an item's path only cause a warning.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkTemplatedVolumePlaceholder,
+	Name:                   "templated-volume-placeholder",
+	Summary:                "The only valid placeholders are `{nodeId}` and `{nodePodName}`. Other braces in an item's path only cause a warning.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplatedVolumePlaceholder,
 }
 
 func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
@@ -105,7 +105,7 @@ func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 		if why == "" {
 			continue
 		}
-		f := rule.Finding{Severity: rule.Refuse, Path: t.path(), Element: t.volume, Value: t.text,
+		f := rule.Finding{Severity: rule.Refuse, Path: t.path(), DedupKey: t.volume, Value: t.text,
 			Message: why + ", and braces are not allowed here: " + placeholderAdvice}
 		if t.kind == kindItemPath {
 			f.Severity = rule.Warn
@@ -117,10 +117,10 @@ func checkTemplatedVolumePlaceholder(p podTemplate) []rule.Finding {
 }
 
 var placeholderInPlainVolume = rule.Rule[podTemplate]{
-	Name:    "volume-placeholder-literal",
-	Summary: "Placeholders are replaced only in `templatedVolumes`, not in `volumes`.",
-	Reads:   rule.ReadsValue,
-	Check:   checkPlaceholderInPlainVolume,
+	Name:                   "volume-placeholder-literal",
+	Summary:                "Placeholders are replaced only in `templatedVolumes`, not in `volumes`.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	Check:                  checkPlaceholderInPlainVolume,
 }
 
 // checkPlaceholderInPlainVolume reports placeholders in template.pod.volumes, where they are never replaced. It only warns,
@@ -148,7 +148,7 @@ func checkPlaceholderInPlainVolume(p podTemplate) []rule.Finding {
 		addPlaceholdersInJSON("image", v.Image)
 		for _, t := range texts {
 			if why := describeUnreplacedPlaceholder(t.text); why != "" {
-				found = append(found, rule.Finding{Path: t.path(), Element: v.Name, Value: t.text, Message: why + ": " +
+				found = append(found, rule.Finding{Path: t.path(), DedupKey: v.Name, Value: t.text, Message: why + ": " +
 					"a volume that differs from node to node belongs in template.pod.templatedVolumes"})
 			}
 		}

@@ -20,9 +20,9 @@ type Object struct {
 	Node int64
 }
 
-// Objects returns the objects that the templated volumes of a resource refer to, except for optional objects. For a Kafka, it
+// ReferencedObjects returns the objects that the templated volumes of a resource refer to, except for optional objects. For a Kafka, it
 // covers the nodes of the known pools that use the Kafka's templated volumes.
-func Objects(object any, related rule.Related) []Object {
+func ReferencedObjects(object any, related rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		p := templateOfKafka(o, nil /* no old version */, related)

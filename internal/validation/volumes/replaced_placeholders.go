@@ -18,10 +18,10 @@ import (
 // reconciled the Kafka.
 
 var invalidAfterReplacement = rule.Rule[podTemplate]{
-	Name:         "templated-volume-expansion",
-	Summary:      "A name, key or path is invalid after its placeholders are replaced.",
-	StopsCluster: true,
-	Check:        checkInvalidAfterReplacement,
+	Name:             "templated-volume-expansion",
+	Summary:          "A name, key or path is invalid after its placeholders are replaced.",
+	BlocksPodUpdates: true,
+	Check:            checkInvalidAfterReplacement,
 }
 
 func checkInvalidAfterReplacement(p podTemplate) []rule.Finding {
@@ -43,7 +43,7 @@ func checkInvalidAfterReplacement(p podTemplate) []rule.Finding {
 			nodes = nodesForPodName
 		}
 		if node, why := findInvalidExpansion(t, nodes); why != "" {
-			f := rule.Finding{Severity: rule.Refuse, Path: t.path(), Element: t.volume, Value: t.text, Message: why}
+			f := rule.Finding{Severity: rule.Refuse, Path: t.path(), DedupKey: t.volume, Value: t.text, Message: why}
 			if templating.HasPlaceholder(t.text) {
 				f.Message = fmt.Sprintf("for node %d it becomes %s: %s", node.ID, words.Quote(templating.Replace(t.text, node)), why)
 			}
@@ -85,10 +85,10 @@ func explainInvalidText(kind stringKind, text string) string {
 }
 
 var kafkaInvalidAfterReplacement = rule.Rule[kafkaWithPools]{
-	Name:         "join-templated-volume-expansion",
-	Summary:      "A name in the Kafka's templated volumes becomes invalid when its placeholder is replaced for one of this pool's nodes.",
-	StopsCluster: true,
-	Check:        checkKafkaInvalidAfterReplacement,
+	Name:             "join-templated-volume-expansion",
+	Summary:          "A name in the Kafka's templated volumes becomes invalid when its placeholder is replaced for one of this pool's nodes.",
+	BlocksPodUpdates: true,
+	Check:            checkKafkaInvalidAfterReplacement,
 }
 
 func checkKafkaInvalidAfterReplacement(in kafkaWithPools) []rule.Finding {
@@ -115,7 +115,7 @@ func checkKafkaInvalidAfterReplacement(in kafkaWithPools) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {
 		if !foundWithoutPools[f.Path.String()] {
-			f.Joining = true
+			f.DependsOnOtherObject = true
 			found = append(found, f)
 		}
 	}
@@ -143,7 +143,7 @@ func checkPoolInvalidAfterReplacement(in poolWithKafka) []rule.Finding {
 			continue // the text is invalid for every pool, so it is reported for the Kafka
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Joining: true, Path: field.NewPath("metadata", "name"), Element: fault.Element, Value: in.pool.Name,
+			Severity: rule.Refuse, DependsOnOtherObject: true, Path: field.NewPath("metadata", "name"), DedupKey: fault.DedupKey, Value: in.pool.Name,
 			Message: fmt.Sprintf("%s of Kafka %s cannot be expanded for this pool; %s", fault.Path, in.kafka.Name, fault.Message),
 		})
 	}

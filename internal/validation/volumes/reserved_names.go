@@ -14,17 +14,17 @@ import (
 )
 
 var volumeNameReserved = rule.Rule[podTemplate]{
-	Name:         "volume-name-reserved",
-	Summary:      "The operator reserves this volume name. If the operator uses the name only in some configurations, the rule warns instead of refusing.",
-	StopsCluster: true,
-	Check:        checkVolumeNameReserved,
+	Name:             "volume-name-reserved",
+	Summary:          "The operator reserves this volume name. If the operator uses the name only in some configurations, the rule warns instead of refusing.",
+	BlocksPodUpdates: true,
+	Check:            checkVolumeNameReserved,
 }
 
 func checkVolumeNameReserved(p podTemplate) []rule.Finding {
 	alwaysReserved := reservedNamesByKind[p.kind].always
 	var found []rule.Finding
 	p.eachVolumeName(func(at fieldLocation, name string, _ bool) {
-		f := rule.Finding{Element: name, Value: name}
+		f := rule.Finding{DedupKey: name, Value: name}
 		switch {
 		case alwaysReserved.MatchString(name), p.runBySluice && hasSluicePrefix(name):
 			f.Severity = rule.Refuse

@@ -46,7 +46,7 @@ func checkKafkaTemplatedVolumePVCShared(in kafkaWithPools) []rule.Finding {
 	found := sharedPVCFindings(in.templatedListPath(), in.templated.Volumes,
 		fmt.Sprintf("all %d nodes of the pools that use it would share this one claim", count))
 	for i := range found {
-		found[i].Joining = true
+		found[i].DependsOnOtherObject = true
 	}
 	return found
 }
@@ -64,7 +64,7 @@ func checkPoolTemplatedVolumePVCShared(in poolWithKafka) []rule.Finding {
 	for _, s := range sharedPVCFindings(field.NewPath(in.templated.Path), in.templated.Volumes,
 		fmt.Sprintf("all %d nodes would share this one claim", poolNodeCount(in.pool))) {
 		found = append(found, rule.Finding{
-			Joining: true, Path: field.NewPath("spec", "replicas"), Element: s.Element, Value: s.Value,
+			DependsOnOtherObject: true, Path: field.NewPath("spec", "replicas"), DedupKey: s.DedupKey, Value: s.Value,
 			Message: fmt.Sprintf("%s of Kafka %s: %s", s.Path, in.kafka.Name, s.Message),
 		})
 	}
@@ -78,8 +78,8 @@ func sharedPVCFindings(listPath *field.Path, list []apiv1.TemplatedVolume, probl
 			continue
 		}
 		found = append(found, rule.Finding{
-			Path:    listPath.Index(i).Child("persistentVolumeClaim", "claimName"),
-			Element: v.Name, Value: v.PersistentVolumeClaim.ClaimName,
+			Path:     listPath.Index(i).Child("persistentVolumeClaim", "claimName"),
+			DedupKey: v.Name, Value: v.PersistentVolumeClaim.ClaimName,
 			Message: problem + ": add {nodeId} or {nodePodName} to its name, or move the volume to template.pod.volumes if this is intended",
 		})
 	}

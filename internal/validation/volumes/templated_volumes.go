@@ -14,19 +14,19 @@ import (
 // it has.
 
 var templatedVolumesMisplaced = rule.Rule[podTemplate]{
-	Name:         "templated-volumes-misplaced",
-	Summary:      "Templated volumes work only in pods that have a node ID, which excludes builds, the entity operator, Cruise Control and the exporter.",
-	Kinds:        []string{apiv1.KindKafka, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkTemplatedVolumesMisplaced,
+	Name:                   "templated-volumes-misplaced",
+	Summary:                "Templated volumes work only in pods that have a node ID, which excludes builds, the entity operator, Cruise Control and the exporter.",
+	Kinds:                  []string{apiv1.KindKafka, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplatedVolumesMisplaced,
 }
 
 func checkTemplatedVolumesMisplaced(p podTemplate) []rule.Finding {
 	var found []rule.Finding
 	for _, path := range p.unsupportedFields {
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path, Element: path.String(), Value: "templatedVolumes",
+			Severity: rule.Refuse, Path: path, DedupKey: path.String(), Value: "templatedVolumes",
 			Message: "these pods have no node ID: templatedVolumes work only in spec.kafka.template.pod of a Kafka and in spec.template.pod " +
 				"of a KafkaNodePool, KafkaConnect or KafkaMirrorMaker2; use volumes here",
 		})
@@ -35,11 +35,11 @@ func checkTemplatedVolumesMisplaced(p podTemplate) []rule.Finding {
 }
 
 var templatedVolumesUnreadable = rule.Rule[podTemplate]{
-	Name:         "templated-volumes-unreadable",
-	Summary:      "`sluice.dev/pod-templated-volumes` must be a list of templated volumes in YAML or JSON.",
-	Reads:        rule.ReadsSection,
-	StopsCluster: true,
-	Check:        checkTemplatedVolumesUnreadable,
+	Name:                   "templated-volumes-unreadable",
+	Summary:                "`sluice.dev/pod-templated-volumes` must be a list of templated volumes in YAML or JSON.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplatedVolumesUnreadable,
 }
 
 func checkTemplatedVolumesUnreadable(p podTemplate) []rule.Finding {
@@ -69,11 +69,11 @@ func checkTemplatedVolumesAnnotationUnused(p podTemplate) []rule.Finding {
 }
 
 var templatedVolumeSource = rule.Rule[podTemplate]{
-	Name:         "templated-volume-source",
-	Summary:      "A templated volume needs exactly one of `secret`, `configMap` and `persistentVolumeClaim`.",
-	Reads:        rule.ReadsSection,
-	StopsCluster: true,
-	Check:        checkTemplatedVolumeSource,
+	Name:                   "templated-volume-source",
+	Summary:                "A templated volume needs exactly one of `secret`, `configMap` and `persistentVolumeClaim`.",
+	ChecksPartialManifests: rule.ExceptPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkTemplatedVolumeSource,
 }
 
 func checkTemplatedVolumeSource(p podTemplate) []rule.Finding {
@@ -94,19 +94,19 @@ func checkTemplatedVolumeSource(p podTemplate) []rule.Finding {
 		appendIfSet(&unsupportedSources, "image", v.Image != nil)
 		for _, o := range unsupportedSources {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: path.Child(o), Element: v.Name, Value: o,
+				Severity: rule.Refuse, Path: path.Child(o), DedupKey: v.Name, Value: o,
 				Message: fmt.Sprintf("%s cannot be templated, because it is the same on every node: move this volume to template.pod.volumes", o),
 			})
 		}
 		switch {
 		case len(sources) > 1:
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: path, Element: v.Name, Value: strings.Join(sources, ", "),
+				Severity: rule.Refuse, Path: path, DedupKey: v.Name, Value: strings.Join(sources, ", "),
 				Message: "a volume must have exactly one source: keep one of these, and add another volume for the other",
 			})
 		case len(sources) == 0 && len(unsupportedSources) == 0:
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: path, Element: v.Name,
+				Severity: rule.Refuse, Path: path, DedupKey: v.Name,
 				Message: "set one of secret, configMap and persistentVolumeClaim; others (emptyDir, csi, image) " +
 					"cannot be templated, and the installed schema drops them: move such a volume to template.pod.volumes",
 			})

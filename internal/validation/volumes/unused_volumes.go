@@ -30,7 +30,7 @@ func checkTemplatedVolumeUnmounted(p podTemplate) []rule.Finding {
 			continue
 		}
 		found = append(found, rule.Finding{
-			Path: p.templatedListPath.Index(i).Child("name"), Element: v.Name, Value: v.Name,
+			Path: p.templatedListPath.Index(i).Child("name"), DedupKey: v.Name, Value: v.Name,
 			Message: fmt.Sprintf("no container mounts %s: add it to the volumeMounts of a container's template, or remove it", v.Name),
 		})
 	}
@@ -53,7 +53,7 @@ func checkKafkaTemplatedVolumesUnused(in kafkaWithPools) []rule.Finding {
 		}
 	}
 	return []rule.Finding{{
-		Joining: true, Path: in.templatedListPath(), Value: "unused",
+		DependsOnOtherObject: true, Path: in.templatedListPath(), Value: "unused",
 		Message: "no node gets these volumes, because every node pool has its own pod template, which replaces the Kafka's: " +
 			"move them to the node pools",
 	}}
@@ -81,8 +81,8 @@ func checkPoolTemplatedVolumesDropped(in poolWithKafka) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Joining: true, Path: field.NewPath("spec", "template", "pod"), Value: words.List(dropped, words.Few),
+		DependsOnOtherObject: true, Path: field.NewPath("spec", "template", "pod"), Value: words.List(dropped, words.DefaultListLimit),
 		Message: fmt.Sprintf("the pool's own list replaces the list of Kafka %s, so its nodes do not get %s: add what they need here",
-			in.kafka.Name, words.List(dropped, words.Few)),
+			in.kafka.Name, words.List(dropped, words.DefaultListLimit)),
 	}}
 }

@@ -22,11 +22,11 @@ func (p podTemplate) eachVolumeName(do func(at fieldLocation, name string, templ
 }
 
 var volumeNameIllegal = rule.Rule[podTemplate]{
-	Name:         "volume-name-illegal",
-	Summary:      "A volume's name must have 1 to 63 lowercase letters, digits and `-`. Strimzi requires at least 2 characters.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkVolumeNameIllegal,
+	Name:                   "volume-name-illegal",
+	Summary:                "A volume's name must have 1 to 63 lowercase letters, digits and `-`. Strimzi requires at least 2 characters.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkVolumeNameIllegal,
 }
 
 // checkVolumeNameIllegal refuses a volume name that is not a DNS label, which Kubernetes requires (ValidateVolumes in its
@@ -35,7 +35,7 @@ var volumeNameIllegal = rule.Rule[podTemplate]{
 func checkVolumeNameIllegal(p podTemplate) []rule.Finding {
 	var found []rule.Finding
 	p.eachVolumeName(func(at fieldLocation, name string, templated bool) {
-		f := rule.Finding{Severity: rule.Refuse, Element: name, Value: name}
+		f := rule.Finding{Severity: rule.Refuse, DedupKey: name, Value: name}
 		switch {
 		case isDNSLabel(name) && (len(name) > 1 || p.runBySluice):
 			return
@@ -56,11 +56,11 @@ func checkVolumeNameIllegal(p podTemplate) []rule.Finding {
 }
 
 var volumeNameDuplicate = rule.Rule[podTemplate]{
-	Name:         "volume-name-duplicate",
-	Summary:      "Two volumes of a pod have the same name.",
-	Reads:        rule.ReadsValue,
-	StopsCluster: true,
-	Check:        checkVolumeNameDuplicate,
+	Name:                   "volume-name-duplicate",
+	Summary:                "Two volumes of a pod have the same name.",
+	ChecksPartialManifests: rule.IncludingPatches,
+	BlocksPodUpdates:       true,
+	Check:                  checkVolumeNameDuplicate,
 }
 
 func checkVolumeNameDuplicate(p podTemplate) []rule.Finding {
@@ -74,7 +74,7 @@ func checkVolumeNameDuplicate(p podTemplate) []rule.Finding {
 			seen[name] = at
 		default:
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: at.path(), Element: name, Value: name,
+				Severity: rule.Refuse, Path: at.path(), DedupKey: name, Value: name,
 				Message: fmt.Sprintf("%s is named %s too, and a pod cannot have two volumes with the same name: rename one of them",
 					strings.TrimSuffix(first.path().String(), ".name"), name),
 			})

@@ -110,7 +110,7 @@ func (p podTemplate) withTemplatedVolumes(annotations map[string]string) podTemp
 		volumesInField = p.pod.TemplatedVolumes
 	}
 	text, hasAnnotation := annotations[apiv1.AnnotationPodTemplatedVolumes]
-	p.templated, p.fromAnnotation, p.parseErr = templating.List(volumesInField, text)
+	p.templated, p.fromAnnotation, p.parseErr = templating.FromFieldOrAnnotation(volumesInField, text)
 	p.templatedListPath = p.templatePath.Child("pod", "templatedVolumes")
 	if p.fromAnnotation {
 		p.templatedListPath = annotationPath()

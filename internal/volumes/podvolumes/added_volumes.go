@@ -29,7 +29,7 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 		return Plan{Reason: "every mount names a volume"}, nil
 	}
 	var plan Plan
-	volumeList, err := owners.Applied(id)
+	volumeList, err := owners.VolumeListFor(id)
 	switch {
 	case errors.Is(err, ErrNoOwner):
 		plan.warn(field.NewPath("metadata", "labels"), err.Error())
@@ -95,7 +95,7 @@ func (p Plan) Empty() bool { return len(p.Add) == 0 && len(p.Outdated) == 0 && p
 // addMissingVolumes adds the desired volumes that the pod lacks to the plan. It returns the desired volumes that the pod will
 // have, including those that it already has.
 func (p *Plan) addMissingVolumes(
-	pod *corev1.Pod, desired []corev1.Volume, volumeList templating.Applied,
+	pod *corev1.Pod, desired []corev1.Volume, volumeList templating.VolumeList,
 ) (resultingVolumes []corev1.Volume) {
 	podVolumes := volumesByName(pod.Spec.Volumes)
 	for _, volume := range desired {
@@ -116,7 +116,7 @@ func (p *Plan) addMissingVolumes(
 
 // expandValidVolumes replaces the placeholders in the owner's templated volumes for one node. It returns the valid volumes, and
 // adds a warning to the plan for each invalid or duplicate entry.
-func (p *Plan) expandValidVolumes(pod *corev1.Pod, node templating.Node, volumeList templating.Applied) (desired []corev1.Volume) {
+func (p *Plan) expandValidVolumes(pod *corev1.Pod, node templating.Node, volumeList templating.VolumeList) (desired []corev1.Volume) {
 	ephemeralPVCs := ephemeralPVCNames(pod)
 	seen := sets.New[string]()
 	for i, entry := range volumeList.Volumes {
@@ -139,6 +139,6 @@ func (p *Plan) warn(path *field.Path, message string) {
 	p.Warnings = append(p.Warnings, Warning{Path: path, Message: message})
 }
 
-func appendOwnerName(message string, volumeList templating.Applied) string {
+func appendOwnerName(message string, volumeList templating.VolumeList) string {
 	return fmt.Sprintf("%s (%s %s)", message, volumeList.Kind, volumeList.Name)
 }

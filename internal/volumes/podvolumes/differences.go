@@ -39,7 +39,7 @@ func Differences(pod *corev1.Pod, desired []corev1.Volume) []Difference {
 // owners are the resources that list the pod's templated volumes, such as its Kafka and KafkaNodePool. Overridden fails if one
 // of them is missing, or if the list cannot be parsed.
 func Overridden(pod *corev1.Pod, id Identity, owners Owners) ([]Difference, error) {
-	volumeList, err := owners.Applied(id)
+	volumeList, err := owners.VolumeListFor(id)
 	if err != nil {
 		return nil, err
 	}

@@ -23,30 +23,30 @@ type Owners struct {
 	MirrorMaker2 *apiv1.KafkaMirrorMaker2
 }
 
-// Applied returns the list of templated volumes that applies to a pod. A Kafka pod needs both its Kafka and its pool,
+// VolumeListFor returns the list of templated volumes that applies to a pod. A Kafka pod needs both its Kafka and its pool,
 // because either may provide the list. The error is ErrNoOwner if an owner is missing, and templating.ErrAnnotation if the
 // list cannot be parsed.
-func (o Owners) Applied(id Identity) (templating.Applied, error) {
+func (o Owners) VolumeListFor(id Identity) (templating.VolumeList, error) {
 	switch id.Component {
 	case apiv1.ComponentKafkaConnect:
 		if o.Connect == nil {
-			return templating.Applied{}, missingOwnerError(apiv1.KindKafkaConnect, id.Cluster)
+			return templating.VolumeList{}, missingOwnerError(apiv1.KindKafkaConnect, id.Cluster)
 		}
 		return templating.ForConnect(o.Connect)
 	case apiv1.ComponentMirrorMaker2:
 		if o.MirrorMaker2 == nil {
-			return templating.Applied{}, missingOwnerError(apiv1.KindKafkaMirrorMaker2, id.Cluster)
+			return templating.VolumeList{}, missingOwnerError(apiv1.KindKafkaMirrorMaker2, id.Cluster)
 		}
 		return templating.ForMirrorMaker2(o.MirrorMaker2)
 	}
 	if o.Kafka == nil {
-		return templating.Applied{}, missingOwnerError(apiv1.KindKafka, id.Cluster)
+		return templating.VolumeList{}, missingOwnerError(apiv1.KindKafka, id.Cluster)
 	}
 	if o.Pool == nil {
-		return templating.Applied{}, missingOwnerError(apiv1.KindKafkaNodePool, id.Pool)
+		return templating.VolumeList{}, missingOwnerError(apiv1.KindKafkaNodePool, id.Pool)
 	}
 	if poolCluster := o.Pool.Labels[apiv1.LabelCluster]; poolCluster != id.Cluster {
-		return templating.Applied{}, fmt.Errorf("%w: KafkaNodePool %s belongs to cluster %q, not to %q",
+		return templating.VolumeList{}, fmt.Errorf("%w: KafkaNodePool %s belongs to cluster %q, not to %q",
 			ErrNoOwner, id.Pool, poolCluster, id.Cluster)
 	}
 	return templating.ForKafkaNode(o.Kafka, o.Pool)

@@ -21,13 +21,13 @@ var ErrAnnotation = errors.New("annotation " + apiv1.AnnotationPodTemplatedVolum
 // the annotation is parsed again for every pod.
 const maxAnnotationBytes = 64 << 10
 
-// List returns the templated volumes of one resource. They come from the field template.pod.templatedVolumes or, if that is
+// FromFieldOrAnnotation returns the templated volumes of one resource. They come from the field template.pod.templatedVolumes or, if that is
 // empty, from the annotation sluice.dev/pod-templated-volumes. A blank annotation counts as absent. fromAnnotation reports
 // whether the annotation was used, even if it has an empty list or is invalid (ErrAnnotation).
 //
 // The annotation is YAML 1.2 without aliases, or JSON, of at most 64 KiB. As in the field, names are case-sensitive and unknown
 // fields are ignored.
-func List(field []apiv1.TemplatedVolume, annotation string) (list []apiv1.TemplatedVolume, fromAnnotation bool, err error) {
+func FromFieldOrAnnotation(field []apiv1.TemplatedVolume, annotation string) (list []apiv1.TemplatedVolume, fromAnnotation bool, err error) {
 	if len(field) > 0 {
 		return field, false, nil
 	}

@@ -89,7 +89,7 @@ func TestTemplatedVolumesAreReadFromTheSpecFieldOrElseFromTheirAnnotation(t *tes
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			got, fromAnnotation, err := List(tt.field, tt.annotation)
+			got, fromAnnotation, err := FromFieldOrAnnotation(tt.field, tt.annotation)
 			if tt.wantErr != errors.Is(err, ErrAnnotation) || tt.wantErr != (err != nil) {
 				t.Errorf("List error = %v, want one: %v", err, tt.wantErr)
 			}
@@ -142,7 +142,7 @@ func TestParsingTheTemplatedVolumesAnnotationUsesMemoryProportionalToItsSize(t *
 		"one long word":   strings.Repeat("x", size),
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := allocated(func() { _, _, _ = List(nil, annotation) })
+			got := allocated(func() { _, _, _ = FromFieldOrAnnotation(nil, annotation) })
 			if most := uint64(len(annotation) * mostPerByte); got > most {
 				t.Errorf("%d bytes allocate %d KiB, which is %d per byte", len(annotation), got>>10, got/uint64(len(annotation)))
 			}
@@ -160,7 +160,7 @@ func FuzzList(f *testing.F) {
 			fromAnnotation bool
 			err            error
 		)
-		if got := allocated(func() { list, fromAnnotation, err = List(nil, annotation) }); got > uint64(len(annotation))*mostPerByte+mostAtAll {
+		if got := allocated(func() { list, fromAnnotation, err = FromFieldOrAnnotation(nil, annotation) }); got > uint64(len(annotation))*mostPerByte+mostAtAll {
 			t.Errorf("%d bytes allocate %d KiB", len(annotation), got>>10)
 		}
 		if err != nil && (!errors.Is(err, ErrAnnotation) || list != nil || !fromAnnotation) {
@@ -184,7 +184,7 @@ func TestErrorUsesPlainWordsWhenTheAnnotationIsInvalid(t *testing.T) {
 		"[{name: .inf}]":       ".inf and .nan are not allowed",
 		"- name: a\n  b: c: d": "line 2: mapping values are not allowed in this context",
 	} {
-		if _, _, err := List(nil, annotation); err == nil || !strings.Contains(err.Error(), "volumes: "+want+"; write it") {
+		if _, _, err := FromFieldOrAnnotation(nil, annotation); err == nil || !strings.Contains(err.Error(), "volumes: "+want+"; write it") {
 			t.Errorf("%q: got %v, want %s", annotation, err, want)
 		}
 	}

@@ -9,9 +9,9 @@ const (
 	pathInAnnotation = "metadata.annotations[" + apiv1.AnnotationPodTemplatedVolumes + "]"
 )
 
-// Applied is the list of templated volumes that applies to a pod, together with its owner, which is the resource that has the
+// VolumeList is the list of templated volumes that applies to a pod, together with its owner, which is the resource that has the
 // list. The placeholders in the volumes, such as {nodeId}, are not replaced yet.
-type Applied struct {
+type VolumeList struct {
 	// Volumes in the owner's order.
 	Volumes []apiv1.TemplatedVolume
 	// Kind and Name of the owner.
@@ -22,12 +22,12 @@ type Applied struct {
 
 // InAnnotation reports whether the list comes from the annotation sluice.dev/pod-templated-volumes rather than from the field
 // template.pod.templatedVolumes.
-func (a Applied) InAnnotation() bool { return a.Path == pathInAnnotation }
+func (a VolumeList) InAnnotation() bool { return a.Path == pathInAnnotation }
 
 // ForKafkaNode returns the list that applies to the pods of a pool. The pool's list replaces the Kafka's as a whole if the pool
 // has a pod template (even an empty one) or the annotation sluice.dev/pod-templated-volumes. The only possible error is
 // ErrAnnotation, in which case the result still names the owner of the invalid list.
-func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error) {
+func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (VolumeList, error) {
 	if pool != nil {
 		pod := podTemplate(pool.Spec.Template)
 		a, fromAnnotation, err := readTemplatedVolumes(apiv1.KindKafkaNodePool, pool.Name, pathInOtherKinds, pod, pool.Annotations)
@@ -36,24 +36,24 @@ func ForKafkaNode(kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (Applied, error
 		}
 	}
 	if kafka == nil {
-		return Applied{}, nil
+		return VolumeList{}, nil
 	}
 	a, _, err := readTemplatedVolumes(apiv1.KindKafka, kafka.Name, pathInKafka, podTemplate(kafka.Spec.Kafka.Template), kafka.Annotations)
 	return a, err
 }
 
 // ForConnect returns the list that applies to the workers of a KafkaConnect. It fails in the same way as ForKafkaNode.
-func ForConnect(c *apiv1.KafkaConnect) (Applied, error) {
+func ForConnect(c *apiv1.KafkaConnect) (VolumeList, error) {
 	return forWorkers(apiv1.KindKafkaConnect, c.Name, c.Spec.Template, c.Annotations)
 }
 
 // ForMirrorMaker2 returns the list that applies to the workers of a KafkaMirrorMaker2. It fails in the same way as
 // ForKafkaNode.
-func ForMirrorMaker2(m *apiv1.KafkaMirrorMaker2) (Applied, error) {
+func ForMirrorMaker2(m *apiv1.KafkaMirrorMaker2) (VolumeList, error) {
 	return forWorkers(apiv1.KindKafkaMirrorMaker2, m.Name, m.Spec.Template, m.Annotations)
 }
 
-func forWorkers(kind, name string, t *apiv1.ConnectTemplate, annotations map[string]string) (Applied, error) {
+func forWorkers(kind, name string, t *apiv1.ConnectTemplate, annotations map[string]string) (VolumeList, error) {
 	var pod *apiv1.PodTemplate
 	if t != nil {
 		pod = t.Pod
@@ -64,16 +64,16 @@ func forWorkers(kind, name string, t *apiv1.ConnectTemplate, annotations map[str
 
 // readTemplatedVolumes reads the templated volumes of one resource. The bool result reports whether they come from the
 // annotation.
-func readTemplatedVolumes(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (Applied, bool, error) {
+func readTemplatedVolumes(kind, name, path string, pod *apiv1.PodTemplate, annotations map[string]string) (VolumeList, bool, error) {
 	var field []apiv1.TemplatedVolume
 	if pod != nil {
 		field = pod.TemplatedVolumes
 	}
-	list, fromAnnotation, err := List(field, annotations[apiv1.AnnotationPodTemplatedVolumes])
+	list, fromAnnotation, err := FromFieldOrAnnotation(field, annotations[apiv1.AnnotationPodTemplatedVolumes])
 	if fromAnnotation {
 		path = pathInAnnotation
 	}
-	return Applied{Volumes: list, Kind: kind, Name: name, Path: path}, fromAnnotation, err
+	return VolumeList{Volumes: list, Kind: kind, Name: name, Path: path}, fromAnnotation, err
 }
 
 // PodTemplate returns the pod template that applies to the pods of a pool, and whether it is the pool's own: a pool's

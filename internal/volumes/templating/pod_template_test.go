@@ -31,16 +31,16 @@ func withPod(volumes ...apiv1.TemplatedVolume) *apiv1.KafkaTemplate {
 
 func TestTemplatedVolumesOfANodePoolReplaceThoseOfItsKafka(t *testing.T) {
 	ofKafka, ofPool := secretVolume("a", "of-kafka"), secretVolume("a", "of-pool")
-	fromKafka := Applied{
+	fromKafka := VolumeList{
 		Volumes: []apiv1.TemplatedVolume{ofKafka}, Kind: "Kafka", Name: "my-cluster", Path: "spec.kafka.template.pod.templatedVolumes",
 	}
-	fromPool := func(volumes ...apiv1.TemplatedVolume) Applied {
-		return Applied{Volumes: volumes, Kind: "KafkaNodePool", Name: "brokers", Path: "spec.template.pod.templatedVolumes"}
+	fromPool := func(volumes ...apiv1.TemplatedVolume) VolumeList {
+		return VolumeList{Volumes: volumes, Kind: "KafkaNodePool", Name: "brokers", Path: "spec.template.pod.templatedVolumes"}
 	}
 	tests := map[string]struct {
 		kafka   *apiv1.Kafka
 		pool    *apiv1.KafkaNodePool
-		want    Applied
+		want    VolumeList
 		wantErr error
 	}{
 		"a pool without a template takes the Kafka's": {
@@ -60,7 +60,7 @@ func TestTemplatedVolumesOfANodePoolReplaceThoseOfItsKafka(t *testing.T) {
 		"a pool's annotation replaces the Kafka's list without a pod template": {
 			kafka: kafka(withPod(ofKafka), nil),
 			pool:  pool(nil, map[string]string{annotation: "[{name: a, secret: {secretName: of-pool}}]"}),
-			want: Applied{
+			want: VolumeList{
 				Volumes: []apiv1.TemplatedVolume{ofPool}, Kind: "KafkaNodePool", Name: "brokers",
 				Path: "metadata.annotations[sluice.dev/pod-templated-volumes]",
 			},
@@ -68,7 +68,7 @@ func TestTemplatedVolumesOfANodePoolReplaceThoseOfItsKafka(t *testing.T) {
 		"a pool's annotation that cannot be read does not bring the Kafka's back": {
 			kafka: kafka(withPod(ofKafka), nil),
 			pool:  pool(nil, map[string]string{annotation: "["}),
-			want: Applied{
+			want: VolumeList{
 				Kind: "KafkaNodePool", Name: "brokers", Path: "metadata.annotations[sluice.dev/pod-templated-volumes]",
 			},
 			wantErr: ErrAnnotation,
@@ -76,14 +76,14 @@ func TestTemplatedVolumesOfANodePoolReplaceThoseOfItsKafka(t *testing.T) {
 		"the Kafka's annotation": {
 			kafka: kafka(nil, map[string]string{annotation: "[{name: a, secret: {secretName: of-kafka}}]"}),
 			pool:  pool(nil, nil),
-			want: Applied{
+			want: VolumeList{
 				Volumes: []apiv1.TemplatedVolume{ofKafka}, Kind: "Kafka", Name: "my-cluster",
 				Path: "metadata.annotations[sluice.dev/pod-templated-volumes]",
 			},
 		},
 		"neither has a list": {
 			kafka: kafka(nil, nil), pool: pool(nil, nil),
-			want: Applied{Kind: "Kafka", Name: "my-cluster", Path: "spec.kafka.template.pod.templatedVolumes"},
+			want: VolumeList{Kind: "Kafka", Name: "my-cluster", Path: "spec.kafka.template.pod.templatedVolumes"},
 		},
 		"a pool that decides needs no Kafka": {pool: pool(withPod(ofPool), nil), want: fromPool(ofPool)},
 		"nothing known":                      {},
@@ -106,13 +106,13 @@ func TestConnectAndMirrorMaker2GetTemplatedVolumesFromTheirOwnPodTemplate(t *tes
 	template := &apiv1.ConnectTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{v}}}
 	connect := &apiv1.KafkaConnect{ObjectMeta: metav1.ObjectMeta{Name: "c"}, Spec: apiv1.ConnectSpec{Template: template}}
 	got, err := ForConnect(connect)
-	want := Applied{Volumes: []apiv1.TemplatedVolume{v}, Kind: "KafkaConnect", Name: "c", Path: "spec.template.pod.templatedVolumes"}
+	want := VolumeList{Volumes: []apiv1.TemplatedVolume{v}, Kind: "KafkaConnect", Name: "c", Path: "spec.template.pod.templatedVolumes"}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("ForConnect: %v (-want +got):\n%s", err, diff)
 	}
 	mm2 := &apiv1.KafkaMirrorMaker2{ObjectMeta: metav1.ObjectMeta{Name: "m"}}
 	got, err = ForMirrorMaker2(mm2)
-	want = Applied{Kind: "KafkaMirrorMaker2", Name: "m", Path: "spec.template.pod.templatedVolumes"}
+	want = VolumeList{Kind: "KafkaMirrorMaker2", Name: "m", Path: "spec.template.pod.templatedVolumes"}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("ForMirrorMaker2: %v (-want +got):\n%s", err, diff)
 	}

@@ -71,7 +71,7 @@ func pod(n int, secret string, changes ...func(*Pod)) Pod {
 		Conditions:        []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		ContainerStatuses: []corev1.ContainerStatus{{Name: "kafka", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}},
 	}
-	p := Pod{Name: e.Name, Entry: e, Live: live}
+	p := Pod{Name: e.Name, DesiredPod: e, Live: live}
 	for _, change := range changes {
 		change(&p)
 	}
@@ -105,7 +105,7 @@ func beingDeleted(p *Pod)        { p.Live.DeletionTimestamp = &metav1.Time{} }
 func markedForRestart(p *Pod)    { p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] = "true" }
 func ofOlderRevision(p *Pod)     { p.Live.Annotations[apiv1.AnnotationRevision] = "0" }
 func recreated(p *Pod)           { p.Live.UID = types.UID("second-" + p.Name) }
-func withUnreadableEntry(p *Pod) { p.Entry = nil }
+func withUnreadableEntry(p *Pod) { p.DesiredPod = nil }
 
 func secretVolume(name, secret string) corev1.Volume {
 	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: secret}}}

@@ -28,17 +28,17 @@ import (
 // more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
-		return Decision{Action: Wait, Undecided: true, Reason: why}
+		return Decision{Action: Wait, Skipped: true, Reason: why}
 	}
 	states := podStatesOf(c)
 	records := readRecords(c, states)
-	d := Decision{Action: Wait, Notes: collectWarnings(c, states, records), Missing: missingPods(states)}
+	d := Decision{Action: Wait, Warnings: collectWarnings(c, states, records), Missing: missingPods(states)}
 	chosen, action, reason := choosePodToRestart(c, states, records)
 	if action != Wait {
 		d.Action, d.Pod, d.Owner, d.Change = action, chosen.Live, chosen.owner(), describeDifferences(chosen.drift)
 		records.recordRestart(chosen)
 	}
-	d.Records = records.changedRecords()
+	d.RestartAnnotations = records.changedRecords()
 	d.Reason = reason
 	return d
 }
@@ -51,21 +51,21 @@ type Decision struct {
 	Owner  Owner
 	// Change describes the difference that the restart fixes.
 	Change string
-	// Records are the restart records to write before the action. An empty record removes the annotation.
-	Records []OwnerRecord
-	// Notes are warnings to report as Events on the owners. The list has all current warnings, unless Undecided is true.
-	Notes []Note
+	// RestartAnnotations are the restart records to write before the action. An empty record removes the annotation.
+	RestartAnnotations []OwnerRecord
+	// Warnings are warnings to report as Events on the owners. The list has all current warnings, unless Undecided is true.
+	Warnings []Warning
 	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
 	Missing []MissingPod
-	// Undecided reports that the cluster was skipped, because its resource is gone or being deleted, or because Sluice's
+	// Skipped reports that the cluster was skipped, because its resource is gone or being deleted, or because Sluice's
 	// webhooks are turned off in its namespace.
-	Undecided bool
+	Skipped bool
 	// Reason explains the decision.
 	Reason string
 }
 
 // Writes reports whether carrying out the decision changes a pod or a restart record.
-func (d Decision) Writes() bool { return d.Action != Wait || len(d.Records) > 0 }
+func (d Decision) Writes() bool { return d.Action != Wait || len(d.RestartAnnotations) > 0 }
 
 // Action is what to do with one pod.
 type Action string
@@ -82,8 +82,8 @@ const (
 
 // OwnerRecord is a restart record, with the resource in whose annotation it is to be stored.
 type OwnerRecord struct {
-	Owner  Owner
-	Record Record
+	Owner    Owner
+	Restarts Record
 }
 
 // MissingPod is a pod that Strimzi has yet to create.

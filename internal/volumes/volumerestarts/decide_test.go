@@ -50,7 +50,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 			cluster: cluster(driftedPod(0), driftedPod(1)).edit(func(c *Cluster) {
 				c.Owners.Kafka.Annotations = nil
 				for _, p := range c.Pods {
-					p.Entry.Spec.Containers[0].VolumeMounts = nil
+					p.DesiredPod.Spec.Containers[0].VolumeMounts = nil
 				}
 			}),
 			want: Wait, wantReason: "no pod has drifted",
@@ -58,7 +58,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 		"volumes that the pod set carries are not compared": {
 			cluster: cluster(driftedPod(0), driftedPod(1)).edit(func(c *Cluster) {
 				for _, p := range c.Pods {
-					p.Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "strimzi's")}
+					p.DesiredPod.Spec.Volumes = []corev1.Volume{secretVolume("creds", "strimzi's")}
 				}
 			}),
 			want: Wait, wantReason: "no pod has drifted",
@@ -96,7 +96,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 		"a pod of another pool is not ready": {
 			cluster: cluster(driftedPod(0), upToDatePod(7, crashes, func(p *Pod) {
 				p.Name = "c-others-7"
-				p.Entry.Name, p.Entry.Labels[apiv1.LabelPodName], p.Entry.Labels[apiv1.LabelPoolName] = p.Name, p.Name, "others"
+				p.DesiredPod.Name, p.DesiredPod.Labels[apiv1.LabelPodName], p.DesiredPod.Labels[apiv1.LabelPoolName] = p.Name, p.Name, "others"
 			})).edit(func(c *Cluster) {
 				c.Pools["others"] = &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Name: "others", Labels: map[string]string{apiv1.LabelCluster: "c"}}}
 			}),
@@ -117,7 +117,7 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 		},
 		"a pod that would be refused again is left alone": {
 			cluster: cluster(driftedPod(0, func(p *Pod) {
-				c := &p.Entry.Spec.Containers[0]
+				c := &p.DesiredPod.Spec.Containers[0]
 				c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "nobody's"})
 			})),
 			want: Wait, wantReason: "no pod has drifted",
@@ -248,13 +248,13 @@ func TestPodWithOutdatedVolumesIsRestartedOnlyWhenThatIsAllowedAndSafe(t *testin
 				return
 			}
 			recorded := false
-			for _, r := range got.Records {
-				recorded = recorded || r.Owner == got.Owner && r.Record[gotPod] == (Attempt{UID: got.Pod.UID, Desired: desiredHashOf(gotPod)})
+			for _, r := range got.RestartAnnotations {
+				recorded = recorded || r.Owner == got.Owner && r.Restarts[gotPod] == (Attempt{UID: got.Pod.UID, Desired: desiredHashOf(gotPod)})
 			}
 			// A restart that is already recorded is not written again.
 			before, _ := parseRecord(tc.cluster.Object(got.Owner).GetAnnotations()[apiv1.AnnotationVolumeRestarts])
 			if !recorded && before[gotPod] != (Attempt{UID: got.Pod.UID, Desired: desiredHashOf(gotPod)}) {
-				t.Errorf("the restart is not recorded: %v", got.Records)
+				t.Errorf("the restart is not recorded: %v", got.RestartAnnotations)
 			}
 		})
 	}
@@ -269,11 +269,11 @@ func TestConnectAndMirrorMaker2PodsWithOutdatedVolumesAreRestarted(t *testing.T)
 				c.Owners.Connect = &apiv1.KafkaConnect{ObjectMeta: meta}
 				c.Owners.MirrorMaker2 = &apiv1.KafkaMirrorMaker2{ObjectMeta: meta}
 				p := &c.Pods[0]
-				p.Name, p.Entry.Name, p.Live.Name = name, name, name
-				p.Entry.Labels[apiv1.LabelPodName], p.Entry.Labels[apiv1.LabelComponentType] = name, component
+				p.Name, p.DesiredPod.Name, p.Live.Name = name, name, name
+				p.DesiredPod.Labels[apiv1.LabelPodName], p.DesiredPod.Labels[apiv1.LabelComponentType] = name, component
 			})
 			got := Decide(c)
-			if got.Action != Mark || got.Pod.Name != name || len(got.Records) != 1 || got.Owner.Name != "c" {
+			if got.Action != Mark || got.Pod.Name != name || len(got.RestartAnnotations) != 1 || got.Owner.Name != "c" {
 				t.Errorf("got %s, since %s", got.Action, got.Reason)
 			}
 		})
@@ -281,7 +281,7 @@ func TestConnectAndMirrorMaker2PodsWithOutdatedVolumesAreRestarted(t *testing.T)
 }
 
 func TestRestartIsRememberedUntilThePodNeedsNoFurtherRestart(t *testing.T) {
-	none := []OwnerRecord{{Owner: kafkaC, Record: Record{}}}
+	none := []OwnerRecord{{Owner: kafkaC, Restarts: Record{}}}
 	tests := map[string]struct {
 		cluster *Cluster
 		want    []OwnerRecord
@@ -322,7 +322,7 @@ func TestRestartIsRememberedUntilThePodNeedsNoFurtherRestart(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			got := Decide(tc.cluster)
-			if diff := cmp.Diff(tc.want, got.Records); diff != "" {
+			if diff := cmp.Diff(tc.want, got.RestartAnnotations); diff != "" {
 				t.Errorf("records (-want +got):\n%s", diff)
 			}
 			if got.Action != Wait {

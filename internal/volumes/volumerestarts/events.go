@@ -15,8 +15,8 @@ import (
 
 // collectWarnings returns the warnings about a cluster's templated volumes, in a fixed order. Each warning becomes an Event on
 // an owner, which is a resource that can list templated volumes, such as a Kafka or a KafkaNodePool.
-func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []Note {
-	var out []Note
+func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []Warning {
+	var out []Warning
 	for _, o := range records.owners {
 		var ownerPods []*podState
 		for _, pod := range states {
@@ -34,8 +34,8 @@ func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []
 	return out
 }
 
-// Note is a warning to report as an Event on an owner.
-type Note struct {
+// Warning is a warning to report as an Event on an owner.
+type Warning struct {
 	Owner  Owner
 	Reason string
 	// Subject tells apart warnings with the same owner and reason. It is, for example, the name of a volume.
@@ -45,8 +45,8 @@ type Note struct {
 	After time.Duration
 }
 
-func newWarning(o Owner, reason, subject, text string) Note {
-	return Note{Owner: o, Reason: reason, Subject: subject, Message: text}
+func newWarning(o Owner, reason, subject, text string) Warning {
+	return Warning{Owner: o, Reason: reason, Subject: subject, Message: text}
 }
 
 // formatPodNames lists the first few pod names for a message.
@@ -55,7 +55,7 @@ func formatPodNames(states []*podState) string {
 	for i, state := range states {
 		pods[i] = state.Name
 	}
-	return words.Named("Pod", pods, 5)
+	return words.NounWithNames("Pod", pods, 5)
 }
 
 // describeDifferences shows the actual and the desired source of the first few volumes that differ.
@@ -90,7 +90,7 @@ const ReasonVolumesDiffer = "VolumesDiffer"
 
 // overriddenVolumeWarnings returns a warning for each templated volume that pods do not get because they have another volume of
 // that name.
-func overriddenVolumeWarnings(o Owner, ownerPods []*podState) []Note {
+func overriddenVolumeWarnings(o Owner, ownerPods []*podState) []Warning {
 	podsByVolume := map[string][]*podState{}
 	var firstDifferences []podvolumes.Difference
 	for _, pod := range ownerPods {
@@ -101,7 +101,7 @@ func overriddenVolumeWarnings(o Owner, ownerPods []*podState) []Note {
 			podsByVolume[d.Desired.Name] = append(podsByVolume[d.Desired.Name], pod)
 		}
 	}
-	var out []Note
+	var out []Warning
 	for _, d := range firstDifferences {
 		out = append(out, newWarning(o, ReasonVolumesDiffer, d.Desired.Name, fmt.Sprintf(
 			"Another volume of the same name is used instead of the templated one in %s. %s",
@@ -114,14 +114,14 @@ func overriddenVolumeWarnings(o Owner, ownerPods []*podState) []Note {
 const ReasonVolumesUnknown = "VolumesUnknown"
 
 // uncheckedPodWarnings returns a warning for each reason why the volumes of existing pods cannot be checked.
-func uncheckedPodWarnings(o Owner, ownerPods []*podState) []Note {
+func uncheckedPodWarnings(o Owner, ownerPods []*podState) []Warning {
 	podsByReason := map[string][]*podState{}
 	for _, pod := range ownerPods {
 		if pod.unknownReason != "" && pod.phase != podMissing && pod.phase != podTerminating {
 			podsByReason[pod.unknownReason] = append(podsByReason[pod.unknownReason], pod)
 		}
 	}
-	var out []Note
+	var out []Warning
 	for _, reason := range sortedKeys(podsByReason) {
 		out = append(out, newWarning(o, ReasonVolumesUnknown, reason, fmt.Sprintf(
 			"The templated volumes of %s cannot be checked: %s", formatPodNames(podsByReason[reason]), reason)))
@@ -138,7 +138,7 @@ const podSetDelay = time.Minute
 
 // pendingRestartWarnings returns warnings for the pods that lack their templated volumes and that Sluice does not restart,
 // either because the user has not permitted restarts, or because the pod is not ready.
-func pendingRestartWarnings(c *Cluster, o Owner, ownerPods []*podState) []Note {
+func pendingRestartWarnings(c *Cluster, o Owner, ownerPods []*podState) []Warning {
 	var restartNotAllowed, notReady []*podState
 	for _, pod := range ownerPods {
 		switch {
@@ -153,7 +153,7 @@ func pendingRestartWarnings(c *Cluster, o Owner, ownerPods []*podState) []Note {
 			notReady = append(notReady, pod)
 		}
 	}
-	var out []Note
+	var out []Warning
 	if len(restartNotAllowed) > 0 {
 		n := newWarning(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes: restart each one, or annotate this %s with %s: \"true\" to let Sluice do it. %s",

@@ -43,14 +43,14 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 		"the creator's own volume, where it differs": {
 			cluster(driftedPod(0), upToDatePod(1)).edit(func(c *Cluster) {
 				for _, p := range c.Pods {
-					p.Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
+					p.DesiredPod.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
 				}
 			}),
 			[][]string{{"Kafka c", ReasonVolumesDiffer, "Another volume of the same name is used", "in Pod c-brokers-0.", `is {"secret":{"secretName":"creds-1"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"the creator's own volume, while it may not have read the template": {
 			cluster(upToDatePod(0)).edit(func(c *Cluster) {
-				c.Pods[0].Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
+				c.Pods[0].DesiredPod.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
 				c.Pools["brokers"].Generation++
 			}), nil,
 		},
@@ -59,7 +59,7 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 			[][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0 cannot be checked", "is not a list of templated volumes"}},
 		},
 		"pods that would be refused": {
-			cluster(upToDatePod(0, func(p *Pod) { p.Entry.Spec.Containers[0].VolumeMounts[0].Name = "nobody's" })),
+			cluster(upToDatePod(0, func(p *Pod) { p.DesiredPod.Spec.Containers[0].VolumeMounts[0].Name = "nobody's" })),
 			[][]string{{"Kafka c", ReasonVolumesUnknown, "a new pod would be refused", `"nobody's" of container kafka`}},
 		},
 		"an entry that cannot be read": {
@@ -78,7 +78,7 @@ func TestWarningsExplainWhyPodsLackTheirTemplatedVolumes(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := Decide(tc.cluster).Notes
+			got := Decide(tc.cluster).Warnings
 			if len(got) != len(tc.want) {
 				t.Fatalf("%d notes, want %d: %v", len(got), len(tc.want), got)
 			}
@@ -101,7 +101,7 @@ func TestWarningsAboutVolumesFitIntoTheSizeLimitOfEvents(t *testing.T) {
 	for n := range 40 {
 		c.Pods = append(c.Pods, pod(n, strings.Repeat("é", 400)))
 	}
-	got := Decide(c.edit(inField)).Notes
+	got := Decide(c.edit(inField)).Warnings
 	if len(got) != 1 || len(got[0].Message) > 1024 || !utf8.ValidString(got[0].Message) {
 		t.Fatalf("%d bytes: %v", len(got[0].Message), got)
 	}

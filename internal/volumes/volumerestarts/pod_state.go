@@ -53,7 +53,7 @@ type podState struct {
 	volumeStatus volumeStatus
 	phase        podPhase
 	// volumeList is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
-	volumeList templating.Applied
+	volumeList templating.VolumeList
 	// drift lists the volumes that would differ in a new pod.
 	drift []podvolumes.Difference
 	// addedVolumesHash is a hash of only the volumes that the webhook would add to a new pod. It is stored with each restart,
@@ -81,8 +81,8 @@ func (p *podState) isMarkedForRestart() bool {
 
 // differsFromPodSet reports whether the pod differs from its entry in the StrimziPodSet, so that Strimzi will replace it.
 func (p *podState) differsFromPodSet() bool {
-	return p.Live != nil && p.Entry != nil &&
-		p.Live.Annotations[apiv1.AnnotationRevision] != p.Entry.Annotations[apiv1.AnnotationRevision]
+	return p.Live != nil && p.DesiredPod != nil &&
+		p.Live.Annotations[apiv1.AnnotationRevision] != p.DesiredPod.Annotations[apiv1.AnnotationRevision]
 }
 
 // newPodState compares a pod's volumes with the volumes that a replacement pod would get.
@@ -106,15 +106,15 @@ func newPodState(c *Cluster, pod Pod) *podState {
 // simulateAdmission returns the volumes that the webhook would add to a new pod. It also sets the fields of p that it computes
 // along the way, such as id, volumeList and the hashes.
 func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
-	if p.Entry == nil {
+	if p.DesiredPod == nil {
 		return nil, errUnreadablePodSetEntry
 	}
 	var err error
-	if p.id, err = podvolumes.Identify(p.Entry); err != nil {
+	if p.id, err = podvolumes.Identify(p.DesiredPod); err != nil {
 		return nil, err
 	}
 	owners := c.ownersOfPod(p.id)
-	volumeList, err := owners.Applied(p.id)
+	volumeList, err := owners.VolumeListFor(p.id)
 	if errors.Is(err, podvolumes.ErrNoOwner) {
 		return nil, err
 	}
@@ -123,12 +123,12 @@ func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 		return nil, err
 	}
 	p.restartAllowed = isRestartAllowed(c, p)
-	plan, err := podvolumes.Decide(p.Entry, p.id, owners)
+	plan, err := podvolumes.Decide(p.DesiredPod, p.id, owners)
 	if err != nil {
 		return nil, err
 	}
 	if !c.ownersAreUnreconciled(p) {
-		if p.overridingVolumes, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
+		if p.overridingVolumes, err = podvolumes.Overridden(p.DesiredPod, p.id, owners); err != nil {
 			return nil, err
 		}
 	}

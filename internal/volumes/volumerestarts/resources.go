@@ -33,8 +33,8 @@ type Cluster struct {
 type Pod struct {
 	// Name is the name of both the entry and the pod.
 	Name string
-	// Entry is the desired pod; nil if it could not be read.
-	Entry *corev1.Pod
+	// DesiredPod is the desired pod; nil if it could not be read.
+	DesiredPod *corev1.Pod
 	// Live is the existing pod; nil if there is none.
 	Live *corev1.Pod
 	// Set is the name of the StrimziPodSet.

@@ -19,14 +19,14 @@ const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 
 // stoppedRestartsWarnings returns a warning if restarts are stopped for an owner, because its record cannot be parsed or a
 // restart did not help.
-func stoppedRestartsWarnings(o Owner, records *restartRecords) []Note {
+func stoppedRestartsWarnings(o Owner, records *restartRecords) []Warning {
 	if err := records.parseErrors[o]; err != nil {
-		return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove the annotation", err))}
+		return []Warning{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove the annotation", err))}
 	}
 	if len(records.failedPods[o]) == 0 {
 		return nil
 	}
-	return []Note{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
+	return []Warning{newWarning(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
 		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the templated volumes or remove the annotation %s from this %s. %s",
 		formatPodNames(records.failedPods[o]), apiv1.AnnotationVolumeRestarts, o.Kind,
 		describeDifferences(records.failedPods[o][0].drift)))}
@@ -137,7 +137,7 @@ func (r *restartRecords) changedRecords() []OwnerRecord {
 	var out []OwnerRecord
 	for _, o := range r.owners {
 		if r.parseErrors[o] == nil && !maps.Equal(r.stored[o], r.updated[o]) {
-			out = append(out, OwnerRecord{Owner: o, Record: r.updated[o]})
+			out = append(out, OwnerRecord{Owner: o, Restarts: r.updated[o]})
 		}
 	}
 	return out

@@ -23,9 +23,9 @@ type creator struct {
 
 // follow applies a decision, and recreates the pod as Strimzi would.
 func (s *creator) follow(d Decision) {
-	for _, r := range d.Records {
+	for _, r := range d.RestartAnnotations {
 		o := s.cluster.Object(r.Owner)
-		if text := r.Record.String(); text != "" {
+		if text := r.Restarts.String(); text != "" {
 			annotate(o, apiv1.AnnotationVolumeRestarts, text)
 		} else {
 			delete(o.GetAnnotations(), apiv1.AnnotationVolumeRestarts)
@@ -88,7 +88,7 @@ func TestEachPodIsRestartedAtMostOnceWhenItsVolumesChange(t *testing.T) {
 				t.Errorf("restarts (-want +got):\n%s", diff)
 			}
 			if last.Writes() {
-				t.Errorf("it goes on writing: %s, %v", last.Reason, last.Records)
+				t.Errorf("it goes on writing: %s, %v", last.Reason, last.RestartAnnotations)
 			}
 			if _, left := s.cluster.Owners.Kafka.Annotations[apiv1.AnnotationVolumeRestarts]; left != tc.wantRecord {
 				t.Errorf("a record is left: %v, want %v", left, tc.wantRecord)

@@ -12,9 +12,9 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-// Plain returns the content of a file as UTF-8 without byte order marks (BOMs). That includes BOMs at the start of later
+// ToUTF8 returns the content of a file as UTF-8 without byte order marks (BOMs). That includes BOMs at the start of later
 // lines, which result from concatenating files. Like kubectl, it replaces invalid bytes, such as Latin-1 text in a comment.
-func Plain(data []byte) []byte {
+func ToUTF8(data []byte) []byte {
 	if wideEncoding := wideEncodingOf(data); wideEncoding != nil {
 		data, _ = wideEncoding.NewDecoder().Bytes(data) // the decoder replaces invalid input instead of failing
 	}

@@ -78,8 +78,8 @@ func (m *model) drain(op placement.Operation) (drained, error) {
 	if err != nil {
 		return drained{}, err
 	}
-	d := drained{throttle: max(leastThrottle, made.Busiest()/int64(atMost.Seconds()))}
-	d.least = time.Duration(float64(made.Busiest()) / float64(d.throttle) * float64(time.Second))
+	d := drained{throttle: max(leastThrottle, made.MaxBytesPerBroker()/int64(atMost.Seconds()))}
+	d.least = time.Duration(float64(made.MaxBytesPerBroker()) / float64(d.throttle) * float64(time.Second))
 	e, start := executor.New(c, made, clock), clock.Now()
 	for clock.Since(start) < stuck*d.least {
 		progress, err := e.Turn(ctx, executor.Settings{Throttle: d.throttle})

@@ -108,7 +108,7 @@ func (m *model) check() error {
 func (m *model) operation(ref *reference) placement.Operation {
 	op := placement.Operation{Mode: m.Operation.Kind, Brokers: m.Operation.Brokers, ExcludedTopics: m.Exclude.Topics}
 	if ref != nil && op.Mode != placement.RemoveBrokers {
-		op.Deviation = ref.CruiseControl.After.Fill.Stddev / ref.CruiseControl.After.Fill.Mean
+		op.TargetDiskDeviation = ref.CruiseControl.After.Fill.Stddev / ref.CruiseControl.After.Fill.Mean
 	}
 	return op
 }

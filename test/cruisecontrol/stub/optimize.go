@@ -65,7 +65,7 @@ func (s *Server) objection(op placement.Operation, snapshot *proposal.Snapshot) 
 			return "topic-configuration-rf-too-high"
 		}
 	}
-	if op.Mode == placement.ChangeReplicas && len(op.Factors) == 0 {
+	if op.Mode == placement.ChangeReplicationFactor && len(op.Factors) == 0 {
 		return "topic-configuration-unknown-topic"
 	}
 	return ""
@@ -73,7 +73,7 @@ func (s *Server) objection(op placement.Operation, snapshot *proposal.Snapshot) 
 
 var modes = map[string]placement.Mode{
 	"rebalance": placement.Full, "add_broker": placement.AddBrokers, "remove_broker": placement.RemoveBrokers,
-	"remove_disks": placement.RemoveDisks, "topic_configuration": placement.ChangeReplicas,
+	"remove_disks": placement.RemoveDisks, "topic_configuration": placement.ChangeReplicationFactor,
 }
 
 func operation(r *http.Request, snapshot *proposal.Snapshot) placement.Operation {

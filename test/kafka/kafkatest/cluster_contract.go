@@ -126,7 +126,7 @@ func (d *contract) has(t *testing.T, broker int32, name, value string, sources .
 		}
 		var got []observed.ConfigSource
 		for _, s := range config[name].Synonyms {
-			if s.Name == name && s.Source != observed.SourceKafka {
+			if s.Name == name && s.Source != observed.SourceKafkaDefault {
 				got = append(got, s.Source)
 			}
 		}
@@ -237,7 +237,7 @@ func (d *contract) ranks(t *testing.T) {
 	if err := d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{setTo(retention, "7200000"), setTo(minInSync, "2")}); err != nil {
 		t.Fatal(err)
 	}
-	d.has(t, 1, retention, "7200000", observed.SourceDefault, observed.SourceStatic)
+	d.has(t, 1, retention, "7200000", observed.SourceClusterWide, observed.SourceStatic)
 	Eventually(t, func(ctx context.Context) error {
 		got, err := d.MinInSyncReplicas(ctx, []string{"before"})
 		if err == nil && got["before"] != 2 {
@@ -246,15 +246,15 @@ func (d *contract) ranks(t *testing.T) {
 		return err
 	})
 	d.alter(t, 1, setTo(retention, "8000000"))
-	d.has(t, 1, retention, "8000000", observed.SourceBroker, observed.SourceDefault, observed.SourceStatic)
-	d.has(t, 2, retention, "7200000", observed.SourceDefault, observed.SourceStatic)
+	d.has(t, 1, retention, "8000000", observed.SourceBroker, observed.SourceClusterWide, observed.SourceStatic)
+	d.has(t, 2, retention, "7200000", observed.SourceClusterWide, observed.SourceStatic)
 	config, err := d.DefaultConfig(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	set := map[string]string{}
 	for name, entry := range config {
-		if value, ok := entry.Synonym(name, observed.SourceDefault); ok {
+		if value, ok := entry.Synonym(name, observed.SourceClusterWide); ok {
 			set[name] = value
 		}
 	}

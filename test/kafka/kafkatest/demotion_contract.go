@@ -21,7 +21,7 @@ func (m *moveContract) marks(t *testing.T) {
 			all, errAll := m.DefaultConfig(ctx)
 			other, err := m.BrokerConfig(ctx, 0)
 			for _, config := range []observed.Config{all, other} {
-				if entry := config[observed.DemotionMark(2)]; config.Demotes(2) != demoted || entry.Sensitive != demoted || config.Demotes(0) {
+				if entry := config[observed.DemotionConfigName(2)]; config.Demotes(2) != demoted || entry.Sensitive != demoted || config.Demotes(0) {
 					err = errors.Join(err, fmt.Errorf("the mark is %+v, want it there: %t", entry, demoted))
 				}
 			}

@@ -177,7 +177,7 @@ func (s *suite) defaults(t *testing.T) {
 	// The table has the newest patch release, which may have more configs than an older release.
 	older := !slices.Contains(configdef.Versions(), s.traits.Version)
 	described, untyped := map[string]kafkaclient.ConfigEntry{}, map[string]kafkaclient.ConfigEntry{}
-	for _, option := range configdef.TopicNames() {
+	for _, option := range configdef.TopicConfigNames() {
 		o, known := configdef.Topic(s.traits.Version, option)
 		if _, shown := configs[name].Entries[option]; known && !o.Internal && (shown || !older) {
 			described[option] = kafkaclient.ConfigEntry{Value: *o.Default, Type: types[o.Type]}

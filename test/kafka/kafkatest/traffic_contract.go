@@ -66,7 +66,7 @@ func TrafficContract(t *testing.T, k traffic.Kafka) {
 		return nil
 	})
 	storage, err := k.Storage(t.Context(), []string{"busy", "packed", "missing"})
-	if err != nil || !maps.Equal(storage, map[string]observed.Storage{"busy": {}, "packed": {Compacted: true, Recompressed: true}}) {
+	if err != nil || !maps.Equal(storage, map[string]observed.CompactionAndCompression{"busy": {}, "packed": {Compacted: true, Recompressed: true}}) {
 		t.Errorf("the topics are stored as %v: %v", storage, err)
 	}
 	if groups, err := Groups(t.Context(), k, 7); err == nil {
@@ -95,7 +95,7 @@ func ShareGroupContract(t *testing.T, k observed.GroupReader, broker int32, star
 		t.Fatalf("the groups are %v: %v", listed, err)
 	}
 	for asked, want := range map[bool][]observed.Commit{false: nil, true: {{TopicPartition: observed.TopicPartition{Topic: "jobs"}, Offset: start}}} {
-		workers.WithShareOffsets = asked
+		workers.ShareOffsetsRequested = asked
 		if g := k.DescribeGroups(t.Context(), broker, []observed.ListedGroup{workers})[0]; g.Err != nil || len(g.Assigned) > 0 || !slices.Equal(g.Commits, want) {
 			t.Errorf("%+v is described as %+v, want the offsets %v", workers, g, want)
 		}

@@ -25,7 +25,7 @@ func (c *Cluster) DefaultConfig(ctx context.Context) (observed.Config, error) {
 
 func (c *Cluster) withMarks(config observed.Config) observed.Config {
 	for _, id := range c.demoted {
-		config[observed.DemotionMark(id)] = observed.ConfigEntry{Sensitive: true}
+		config[observed.DemotionConfigName(id)] = observed.ConfigEntry{Sensitive: true}
 	}
 	return config
 }

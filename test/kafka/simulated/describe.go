@@ -72,7 +72,7 @@ func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) 
 				return int(o.ID - p.id)
 			})
 			if !there { // else the brokers know another topic of that name
-				out = slices.Insert(out, i, observed.Partition{Topic: p.topic.name, ID: p.id, Leader: noLeader, Unlisted: true})
+				out = slices.Insert(out, i, observed.Partition{Topic: p.topic.name, ID: p.id, Leader: noLeader, MissingFromMetadata: true})
 			}
 			out[i].Replicas, out[i].Adding, out[i].Removing = p.replicas, p.adding, p.removing
 		}

@@ -164,7 +164,7 @@ func (c *Cluster) describeGroup(listed observed.ListedGroup, g *group) observed.
 			if !g.WithoutMembers {
 				out.Assigned = append(out.Assigned, of)
 			}
-			if !c.hidden[topic] && (!g.Share || listed.WithShareOffsets) {
+			if !c.hidden[topic] && (!g.Share || listed.ShareOffsetsRequested) {
 				out.Commits = append(out.Commits, observed.Commit{TopicPartition: of, Offset: end - int64(g.Behind*float64(end))})
 			}
 		}

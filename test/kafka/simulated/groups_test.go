@@ -15,7 +15,7 @@ func TestSimulatorReportsTrafficAndConsumerGroupsLikeRealKafka(t *testing.T) {
 	c := simulated.New(testingclock.NewFakeClock(time.Unix(0, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
 	c.Create("busy", [][]int32{{0}})
 	c.Create("packed", [][]int32{{0}})
-	c.Configure("packed", simulated.TopicConfig{Storage: observed.Storage{Compacted: true, Recompressed: true}})
+	c.Configure("packed", simulated.TopicConfig{Storage: observed.CompactionAndCompression{Compacted: true, Recompressed: true}})
 	c.Write("busy", 0, 10_000)
 	busy := []string{"busy"}
 	c.Consume("reading", simulated.Group{Rack: "b", Topics: busy})

@@ -20,7 +20,7 @@ type TopicConfig struct {
 	// UncleanElection is unclean.leader.election.enable.
 	UncleanElection bool
 	// Storage is only reported: no log is compacted or compressed.
-	Storage observed.Storage
+	Storage observed.CompactionAndCompression
 }
 
 // Configure replaces all configs of a topic. A new topic starts with Options.Topics.
@@ -61,9 +61,9 @@ func (c *Cluster) MinInSyncReplicas(ctx context.Context, topics []string) (map[s
 }
 
 // Storage reads how topics are stored, if they exist and are not hidden.
-func (c *Cluster) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
-	return answer(ctx, c, "Storage", func() (map[string]observed.Storage, error) {
-		out := make(map[string]observed.Storage, len(topics))
+func (c *Cluster) Storage(ctx context.Context, topics []string) (map[string]observed.CompactionAndCompression, error) {
+	return answer(ctx, c, "Storage", func() (map[string]observed.CompactionAndCompression, error) {
+		out := make(map[string]observed.CompactionAndCompression, len(topics))
 		for _, name := range topics {
 			if t := c.topics[name]; t != nil && !c.hidden[name] {
 				out[name] = t.config.Storage

@@ -110,9 +110,9 @@ func (c *Cluster) ask(call string) *view {
 	return v
 }
 
-// askSource is ask for a call that honors observed.WithSource.
+// askSource is ask for a call that honors observed.WithPinnedBroker.
 func (c *Cluster) askSource(ctx context.Context, call string) (*view, error) {
-	id, chosen := observed.Source(ctx)
+	id, chosen := observed.PinnedBroker(ctx)
 	if !chosen {
 		return c.ask(call), nil
 	}

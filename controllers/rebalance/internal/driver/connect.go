@@ -37,8 +37,8 @@ type SettingsError struct{ Err error }
 // Error implements error.
 func (e SettingsError) Error() string { return e.Err.Error() }
 
-// ErrNotRunning means that there is no broker to ask.
-var ErrNotRunning = errors.New("no broker of the cluster runs")
+// ErrNoBrokerRunning means that there is no broker to ask.
+var ErrNoBrokerRunning = errors.New("no broker of the cluster runs")
 
 // Cluster identifies the brokers of a Kafka resource.
 type Cluster struct {
@@ -51,7 +51,7 @@ type Cluster struct {
 
 // ClusterOf returns the current cluster of a Kafka.
 func ClusterOf(kafka *apiv1.Kafka) Cluster {
-	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID, RunByStrimzi: moves.PolicyOf(kafka).Owner() != moves.SluiceAlone}
+	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID, RunByStrimzi: moves.PolicyOf(kafka).RebalanceOwner() != moves.SluiceRunsCluster}
 }
 
 // CheckID returns an error if id, the cluster ID that the brokers report, differs from the ID in the Kafka's status.
@@ -103,7 +103,7 @@ func (e *Env) nodeAddresses(ctx context.Context, kafka Key) (brokers, controller
 		}
 	})
 	if len(brokers) == 0 {
-		return nil, nil, fmt.Errorf("%w: Kafka %s", ErrNotRunning, kafka)
+		return nil, nil, fmt.Errorf("%w: Kafka %s", ErrNoBrokerRunning, kafka)
 	}
 	return brokers, controllers, nil
 }
@@ -112,7 +112,7 @@ func (e *Env) nodeAddresses(ctx context.Context, kafka Key) (brokers, controller
 // related Kubernetes resources. They say which brokers the snapshot marks as closed (must get no new replicas) or demoted
 // (must lead no partitions).
 func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.Mode) (*proposal.Snapshot, error) {
-	closed, err := policy.Closed()
+	closed, err := policy.BrokersClosedToReplicas()
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.M
 	}
 	defer kafka.Close()
 	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{
-		Clock: e.Clock, Cordons: moves.WithoutReasons(closed), Demoted: demoted, WithoutThrottles: mode.OnlyReorders(),
+		Clock: e.Clock, Excluded: moves.BrokerIDSet(closed), Demoted: demoted, WithoutThrottles: mode.OnlyReorders(),
 	})
 	if err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func (e *Env) Checker(policy moves.Policy) moves.Checker {
 	}
 	return func(ctx context.Context, g goal.Goal) goal.Verdict {
 		// Nothing is executed here. The settings only serve to get the brokers that are cordoned or demoted.
-		settings, err := policy.Restrict(executor.Settings{})
+		settings, err := policy.WithCordonsAndDemotions(executor.Settings{})
 		if err != nil {
 			return unknownVerdict(err)
 		}

@@ -43,8 +43,8 @@ const (
 	// VerifyInterval is the pause between two checks of whether a rebalance has reached its goal. It is this long because
 	// each check also polls the engine that moved the replicas. That may be Cruise Control, which accepts few requests.
 	VerifyInterval = 5 * time.Second
-	// BusyRetry is how often to try again while waiting for a broker, or for another rebalance that has locked the cluster.
-	BusyRetry = 10 * time.Second
+	// WaitPollInterval is how often to try again while waiting for a broker, or for another rebalance that has locked the cluster.
+	WaitPollInterval = 10 * time.Second
 	// ProgressInterval bounds how often the progress of a rebalance is written.
 	ProgressInterval = 10 * time.Second
 	// MaxBackoff is the longest pause after a failure.
@@ -95,10 +95,10 @@ func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.
 		return policy, err
 	}
 	// A broker is closed if it must get no new replicas, because it is cordoned or being removed.
-	if err := movepolicy.ReadClosedBrokers(ctx, e.Live, &policy); err != nil {
+	if err := movepolicy.ReadCordonsAndRemovals(ctx, e.Live, &policy); err != nil {
 		return policy, err
 	}
-	if policy.Owner() == moves.SluiceAlone {
+	if policy.RebalanceOwner() == moves.SluiceRunsCluster {
 		// Cached pools suffice here: the cluster controller's ConfigMap, which is read live, says which brokers must get no
 		// new replicas.
 		policy.Pools, err = movepolicy.NodePools(ctx, e.Cached, kafka)

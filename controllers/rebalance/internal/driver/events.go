@@ -41,7 +41,7 @@ const (
 	// The next four are also used as reasons of a KafkaRebalance's conditions.
 	// ReasonRecordUnreadable means that a ConfigMap with Sluice's stored state or proposal cannot be read.
 	// ReasonNotCordoned means that Kafka may create new replicas in log directories that are being emptied.
-	ReasonRecordUnreadable   EventReason = kafkarebalance.ReasonRecordUnreadable
+	ReasonRecordUnreadable   EventReason = kafkarebalance.ReasonProposalUnreadable
 	ReasonCleanupIncomplete  EventReason = "CleanupIncomplete"
 	ReasonNotCordoned        EventReason = "NotCordoned"
 	ReasonTrafficNotMeasured EventReason = kafkarebalance.ReasonTrafficNotMeasured
@@ -56,8 +56,8 @@ func (reason EventReason) Type() string {
 	return corev1.EventTypeWarning
 }
 
-// ReasonOfEntering returns the reason of the Event that is recorded when a rebalance enters the given state.
-func ReasonOfEntering(state apiv1.RebalanceState) EventReason {
+// EventReasonForState returns the reason of the Event that is recorded when a rebalance enters the given state.
+func EventReasonForState(state apiv1.RebalanceState) EventReason {
 	switch state {
 	case apiv1.RebalanceProposalReady:
 		return ReasonProposalReady
@@ -76,5 +76,5 @@ func (e *Env) Event(about runtime.Object, reason EventReason, text string) {
 	e.Recorder.Eventf(about, nil, reason.Type(), string(reason), "Rebalance", "%s", text)
 }
 
-// Cause returns the text of an error, shortened so that an Event's message also has room for how to fix it.
-func Cause(err error) string { return words.CutBytes(err.Error(), 750) }
+// ShortErrorText returns the text of an error, shortened so that an Event's message also has room for how to fix it.
+func ShortErrorText(err error) string { return words.CutBytes(err.Error(), 750) }

@@ -108,15 +108,15 @@ func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanReque
 	return run.Plan(snapshot, op)
 }
 
-// Builtin returns the builtin engine for a job. Each call of the engine's Turn observes the cluster once and advances the
+// BuiltinEngine returns the builtin engine for a job. Each call of the engine's Turn observes the cluster once and advances the
 // plan. The cluster stays locked from the first such call until End is called.
-func (x *Executions) Builtin(job Job, policy moves.Policy) moves.Engine {
-	return moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
+func (x *Executions) BuiltinEngine(job Job, policy moves.Policy) moves.Engine {
+	return moves.Engine{RunIteration: func(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
 		e, err := x.Open(ctx, job)
 		if err != nil {
 			return none, err
 		}
-		if settings, err = policy.Restrict(settings); err != nil {
+		if settings, err = policy.WithCordonsAndDemotions(settings); err != nil {
 			return none, err
 		}
 		if e.executor == nil {

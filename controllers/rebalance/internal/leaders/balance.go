@@ -31,7 +31,7 @@ const AdviceLifetime = 25 * time.Hour
 // balance watches the traffic of the brokers, and acts on an imbalance that has lasted long enough. It begins to change
 // leaders if that helps. Otherwise it tells the user what would help.
 func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapshot) error {
-	if why := cmp.Or(l.whyBalanceWaits(), l.record.Pause(l.env.Clock.Now(), l.minImbalanceDuration)); why != "" ||
+	if why := cmp.Or(l.whyBalanceWaits(), l.record.CooldownMessage(l.env.Clock.Now(), l.minImbalanceDuration)); why != "" ||
 		!l.kafka.KeepsBalanced() {
 		l.postponeBalance(why)
 		return nil
@@ -48,7 +48,7 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 	if err != nil {
 		return err
 	}
-	remedy, err := imbalance.Remedy(snapshot, l.measurements.Mean(l.cluster()), diskLimit)
+	remedy, err := imbalance.Remedy(snapshot, l.measurements.LongTermMean(l.cluster()), diskLimit)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 		l.record.Balance.Message += missingACLsSuffix
 		return nil
 	}
-	switch err := l.executions.Lock(l.cluster(), l.lockHolder(moves.KeepBalanced)); {
+	switch err := l.executions.Lock(l.cluster(), l.lockHolder(moves.AutoLeaderBalancing)); {
 	case errors.Is(err, moves.ErrBusy):
 		l.postponeBalance(err.Error())
 		return nil
@@ -70,8 +70,8 @@ func (l *reconciliation) balance(ctx context.Context, snapshot *proposal.Snapsho
 	l.record.ChangedAt = l.env.Clock.Now()
 	l.inMemory.imbalances.Reset()
 	l.beginChange(&leaderChange{
-		kind: moves.KeepBalanced, plan: remedy.Proposal,
-		messagePrefix: "Balancing leaders: " + remedy.Why, successSuffix: missingACLsSuffix,
+		kind: moves.AutoLeaderBalancing, plan: remedy.Proposal,
+		messagePrefix: "Balancing leaders: " + remedy.OverloadDetails, successSuffix: missingACLsSuffix,
 	})
 	return nil
 }
@@ -91,19 +91,19 @@ func (l *reconciliation) advise(ctx context.Context, remedy leadership.Remedy) {
 	if remedy.State == leadership.NeedsCopying {
 		wasAlreadyOffered = !l.record.OfferedAt.IsZero()
 		if err := l.createOffer(ctx); err != nil {
-			remedy.Message += ": " + driver.Cause(err)
+			remedy.Message += ": " + driver.ShortErrorText(err)
 		} else {
 			remedy.Message += ": " + l.explainHowToGetProposal()
 		}
 	}
 	l.record.Balance = remedy.Status
 	inMemory.advice = remedy.Status
-	if remedy.Why == "" { // there is no overload that the user has to act on, so no Event is due
+	if remedy.OverloadDetails == "" { // there is no overload that the user has to act on, so no Event is due
 		return
 	}
 	inMemory.advisedAt = l.env.Clock.Now()
 	if !wasAlreadyOffered && inMemory.reportedEvents.IsNew(driver.ReasonTrafficUneven, remedy.Message) {
-		l.event(driver.ReasonTrafficUneven, remedy.Why+"; "+remedy.Message)
+		l.event(driver.ReasonTrafficUneven, remedy.OverloadDetails+"; "+remedy.Message)
 	}
 }
 
@@ -111,7 +111,7 @@ func offeredRebalanceName(kafka *apiv1.Kafka) string { return kafka.Name + "-une
 
 // explainHowToGetProposal returns the part of the advice that tells the user where to find the offered proposal, or how to get one.
 func (l *reconciliation) explainHowToGetProposal() string {
-	switch isRunBySluice := l.policy.Owner() == moves.SluiceAlone; {
+	switch isRunBySluice := l.policy.RebalanceOwner() == moves.SluiceRunsCluster; {
 	case isRunBySluice && l.offeredRebalance == nil: // the user has deleted it
 		return "create a KafkaRebalance to get a proposal"
 	case isRunBySluice:
@@ -120,14 +120,14 @@ func (l *reconciliation) explainHowToGetProposal() string {
 		return "remove the annotation " + apiv1.AnnotationRebalanceRequest + " to get a proposal"
 	}
 	// If Strimzi runs the cluster, one ConfigMap holds the proposals of both scalings and requested rebalances.
-	return "read the proposal in ConfigMap " + records.OfScaling(l.kafka).Name + ", and approve it or request a new one"
+	return "read the proposal in ConfigMap " + records.StrimziStateConfigMap(l.kafka).Name + ", and approve it or request a new one"
 }
 
 // createOffer offers a full rebalance by creating a KafkaRebalance that waits for approval. For a cluster that Strimzi runs,
 // it only writes the time of the offer to the leaders ConfigMap. The package strimzi reads that time, and makes a proposal as
 // if a user had requested one.
 func (l *reconciliation) createOffer(ctx context.Context) error {
-	if l.policy.Owner() != moves.SluiceAlone || l.offeredRebalance != nil || !l.record.OfferedAt.IsZero() {
+	if l.policy.RebalanceOwner() != moves.SluiceRunsCluster || l.offeredRebalance != nil || !l.record.OfferedAt.IsZero() {
 		l.record.OfferedAt = cmp.Or(l.record.OfferedAt, l.env.Clock.Now())
 		return nil
 	}
@@ -136,7 +136,7 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 		Labels: map[string]string{apiv1.LabelCluster: l.kafka.Name}, Annotations: map[string]string{apiv1.AnnotationTraffic: "true"},
 	}}
 	if err := l.env.Writer.Create(ctx, r, client.FieldOwner(apiv1.FieldManager)); err != nil {
-		return fmt.Errorf("%s cannot be created: %w", kafkarebalance.Holder(r).Name, err)
+		return fmt.Errorf("%s cannot be created: %w", kafkarebalance.LockHolder(r).Name, err)
 	}
 	l.offeredRebalance = r
 	l.record.OfferedAt = l.env.Clock.Now()
@@ -160,12 +160,12 @@ func (l *reconciliation) expireAdvice(ctx context.Context) error {
 func (l *reconciliation) withdrawOffer(ctx context.Context) error {
 	if r := l.offeredRebalance; r != nil && r.DeletionTimestamp == nil {
 		if err := l.env.Writer.Delete(ctx, r, client.Preconditions{ResourceVersion: &r.ResourceVersion}); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("deleting %s: %w", kafkarebalance.Holder(r).Name, err)
+			return fmt.Errorf("deleting %s: %w", kafkarebalance.LockHolder(r).Name, err)
 		}
 	}
 	l.rebalances = slices.DeleteFunc(l.rebalances, func(r *apiv1.KafkaRebalance) bool { return r == l.offeredRebalance })
 	l.offeredRebalance = nil
 	l.record.OfferedAt = time.Time{}
-	l.inMemory.reportedEvents.End(driver.ReasonTrafficUneven)
+	l.inMemory.reportedEvents.Forget(driver.ReasonTrafficUneven)
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 
 // leaderChange is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
 type leaderChange struct {
-	// kind is moves.Demotion or moves.KeepBalanced.
+	// kind is moves.Demotion or moves.AutoLeaderBalancing.
 	kind moves.Mover
 	plan *proposal.Proposal
 	// run executes the plan, and checks the result.
@@ -47,7 +47,7 @@ func (l *reconciliation) beginChange(c *leaderChange) {
 
 func (l *reconciliation) setStatus(c *leaderChange, state leadership.State, message string) {
 	status := leadership.Status{State: state, Message: message}
-	if c.kind == moves.KeepBalanced {
+	if c.kind == moves.AutoLeaderBalancing {
 		l.record.Balance = status
 	} else {
 		l.record.Demotion = status
@@ -66,18 +66,18 @@ func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, erro
 		l.event(driver.ReasonRebalanceStopped, c.messagePrefix+": stopped: "+why)
 		return driver.ShortPause, nil
 	}
-	result := c.run.Move(ctx, l.executions.Builtin(job, l.policy), executor.Settings{})
-	if result.State == moves.Moved {
+	result := c.run.Move(ctx, l.executions.BuiltinEngine(job, l.policy), executor.Settings{})
+	if result.State == moves.MovesEnded {
 		result = c.run.Verify(ctx, l.env.Checker(l.policy), goal.Of(c.plan))
 	}
 	switch result.State {
-	case moves.Blocked, moves.Lost:
+	case moves.Blocked, moves.PlanLost:
 		return 0, result.Err
 	case moves.Moving, moves.Stopping, moves.Verifying:
 		if waits := result.Progress.Waits; len(waits) > 0 {
 			l.setStatus(c, leadership.ChangingLeaders, c.messagePrefix+": "+waits[0].Message)
 		}
-		return result.Again, nil
+		return result.NextCallDelay, nil
 	}
 	l.inMemory.change = nil
 	return l.reportResult(c, result), nil
@@ -86,7 +86,7 @@ func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, erro
 // reportResult reports the end of a change, and returns when to look again.
 func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time.Duration {
 	if result.State == moves.Succeeded {
-		l.inMemory.reportedEvents.End(driver.ReasonLeadersNotChanged)
+		l.inMemory.reportedEvents.Forget(driver.ReasonLeadersNotChanged)
 		l.event(driver.ReasonLeadersChanged,
 			words.Join(append([]string{c.messagePrefix + ": done" + c.successSuffix}, result.Verdict.Warnings...), "; "))
 		l.recordGoalMet(c.plan.Operation)

@@ -49,14 +49,14 @@ func (s *kubernetesState) hasDemotions() bool {
 
 // whyChangesAreBlocked returns why the policy forbids all changes of leaders, or "" if it allows them.
 func (s *kubernetesState) whyChangesAreBlocked() string {
-	return s.policy.Blocker(moves.Demotion).Explain("no leader is changed")
+	return s.policy.Blocker(moves.Demotion).MessageWithEffect("no leader is changed")
 }
 
 // describeMisconfiguration returns the message of whyChangesAreBlocked if the user has to correct something. It returns "" if
 // the cause is a deliberate pause, or a cluster that has not started yet.
 func (s *kubernetesState) describeMisconfiguration() string {
 	switch s.policy.Blocker(moves.Demotion).Cause {
-	case moves.MovesPaused, moves.ReconciliationPaused, moves.NotStarted:
+	case moves.MovesPaused, moves.ReconciliationPaused, moves.ClusterNotStarted:
 		return ""
 	}
 	return s.whyChangesAreBlocked()
@@ -70,26 +70,26 @@ func (s *kubernetesState) describeMisconfiguration() string {
 func (s *kubernetesState) whyBalanceWaits() string {
 	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.scaling.Known count as
 	// new. Unconfirmed brokers are in a node pool whose latest change Strimzi has not processed yet.
-	brokerChanges := s.policy.StrimziScaling(s.scaling.Known)
+	brokerChanges := s.policy.StrimziScaling(s.scaling.KnownBrokers)
 	switch runningIndex := slices.IndexFunc(s.rebalances, isMoving); {
 	case s.scalingErr != nil:
-		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.OfScaling(s.kafka).Key, driver.Cause(s.scalingErr))
+		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.StrimziStateConfigMap(s.kafka).Key, driver.ShortErrorText(s.scalingErr))
 	case runningIndex >= 0:
-		return kafkarebalance.Holder(s.rebalances[runningIndex]).Name + " is running"
+		return kafkarebalance.LockHolder(s.rebalances[runningIndex]).Name + " is running"
 	case s.scaling.Running() || s.isRequestApproved():
 		return strimziscaling.HolderName(driver.ClusterOf(s.kafka).Name) + " is running"
-	case !brokerChanges.Settled() || len(brokerChanges.Unconfirmed) > 0:
+	case !brokerChanges.Settled() || len(brokerChanges.InUnreconciledPools) > 0:
 		return "brokers are being added, changed or removed"
 	case !conditions.Ready(s.kafka.Status.Conditions) || s.kafka.Status.ObservedGeneration < s.kafka.Generation:
 		return "the Kafka is not ready, or a change of it is being rolled out"
 	// A user's request awaits approval. s.record.Request() is the request that this reconciler has made itself, which does not
 	// count.
-	case s.scaling.Request.Text != s.record.Request() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
+	case s.scaling.Request.Text != s.record.OfferedRequest() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "changing leaders would invalidate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
 	for _, r := range s.rebalances {
 		if r != s.offeredRebalance && awaitsApproval(r.State()) {
-			return "changing leaders would invalidate the proposal of " + kafkarebalance.Holder(r).Name + ": approve or delete it"
+			return "changing leaders would invalidate the proposal of " + kafkarebalance.LockHolder(r).Name + ": approve or delete it"
 		}
 	}
 	return ""
@@ -99,16 +99,16 @@ func (s *kubernetesState) whyBalanceWaits() string {
 // yet. It must not be withdrawn then.
 func (s *kubernetesState) offerMayBeRunning() bool {
 	return s.scalingErr != nil || s.offeredRebalance != nil && isMoving(s.offeredRebalance) ||
-		s.scaling.Request.Text == s.record.Request() && s.isRequestApproved()
+		s.scaling.Request.Text == s.record.OfferedRequest() && s.isRequestApproved()
 }
 
 func (s *kubernetesState) isRequestApproved() bool {
-	return s.scaling.Request.Starts(s.scaling.Plan, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
+	return s.scaling.Request.ShouldStart(s.scaling.PlanLocation, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
 }
 
 func isMoving(r *apiv1.KafkaRebalance) bool {
 	verb := kafkarebalance.Decide(kafkarebalance.Input{Rebalance: r}).Verb
-	return verb == kafkarebalance.Move || verb == kafkarebalance.Halt
+	return verb == kafkarebalance.Move || verb == kafkarebalance.StopMoves
 }
 
 func awaitsApproval(state apiv1.RebalanceState) bool {
@@ -118,7 +118,7 @@ func awaitsApproval(state apiv1.RebalanceState) bool {
 // whyChangeStops returns why a running change of leaders has to stop, or "" if it can continue. interruptedBy names the more
 // urgent operation that has asked for the cluster's lock, if any.
 func (s *kubernetesState) whyChangeStops(c *leaderChange, interruptedBy string) string {
-	isBalancing := c.kind == moves.KeepBalanced
+	isBalancing := c.kind == moves.AutoLeaderBalancing
 	switch {
 	case interruptedBy != "":
 		return interruptedBy + " goes first"
@@ -136,7 +136,7 @@ func (s *kubernetesState) whyChangeStops(c *leaderChange, interruptedBy string) 
 //   - It is being reassigned.
 //   - It has a replica on a broker that a scale-down is emptying. That broker is cordoned, so Kafka refuses to reorder the
 //     partition's replicas until the replica has been moved.
-func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closedBrokers moves.Closed) bool {
+func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closedBrokers moves.ClosedBrokers) bool {
 	isDraining := func(id int32) bool { return closedBrokers[id] == moves.Draining }
 	moving := map[observed.TopicPartition]bool{}
 	for i := range snapshot.Partitions {
@@ -159,7 +159,7 @@ func describeWait(leftOut []placement.LeftOut, verdict goal.Verdict) string {
 	for _, l := range leftOut {
 		names = append(names, fmt.Sprintf("%s-%d", words.Printable(l.Topic), l.Partition))
 	}
-	return "the leadership of " + words.Named("partition", names, words.Few) + " changes after the reassignment that is running or queued"
+	return "the leadership of " + words.NounWithNames("partition", names, words.DefaultListLimit) + " changes after the reassignment that is running or queued"
 }
 
 // describeLeftOut returns a suffix for a message. It names the first few partitions that a change has left out, and why.

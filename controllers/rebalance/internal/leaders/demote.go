@@ -25,7 +25,7 @@ func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot
 	// l.demoted has the brokers that the annotation lists. l.record.Demoted has the brokers that were demoted earlier and have
 	// not got their leaders back. l.record.Demotion is the status that the user sees.
 	decision := leadership.DecideDemotion(snapshot, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
-	l.record.Demoted = decision.Record
+	l.record.Demoted = decision.BrokersToRemember
 	l.record.Demotion = leadership.Status{}
 	var failures, waits []string
 	for _, op := range []placement.Operation{
@@ -60,7 +60,7 @@ func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot
 	if len(failures) == 0 {
 		state = leadership.Waiting
 	}
-	const maxBrokerMessages = words.Few
+	const maxBrokerMessages = words.DefaultListLimit
 	if messages := slices.Concat(failures, waits, decision.Waits[:min(len(decision.Waits), maxBrokerMessages)]); len(messages) > 0 {
 		l.record.Demotion = leadership.Status{State: state, Message: strings.TrimPrefix(l.record.Demotion.Message+"; "+strings.Join(messages, "; "), "; ")}
 	}
@@ -77,13 +77,13 @@ func (l *reconciliation) planChange(snapshot *proposal.Snapshot, op placement.Op
 	if err != nil {
 		return nil, err
 	}
-	closedBrokers, _ := l.policy.Closed() // an error here would already have made taking the snapshot fail
+	closedBrokers, _ := l.policy.BrokersClosedToReplicas() // an error here would already have made taking the snapshot fail
 	prefix := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
 		prefix = "Giving leaders back to "
 	}
 	return &leaderChange{
-		kind: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.Few),
+		kind: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.DefaultListLimit),
 		waitsForReassignments: waitsForReassignments(plan, snapshot, closedBrokers),
 	}, nil
 }
@@ -92,7 +92,7 @@ func (l *reconciliation) planChange(snapshot *proposal.Snapshot, op placement.Op
 func (l *reconciliation) recordGoalMet(op placement.Operation) {
 	switch op.Mode {
 	case placement.DemoteBrokers:
-		l.record.Demotion = leadership.Status{State: leadership.Demoted, Message: "no partition is led by " + words.Brokers(op.Brokers, words.Few)}
+		l.record.Demotion = leadership.Status{State: leadership.Demoted, Message: "no partition is led by " + words.Brokers(op.Brokers, words.DefaultListLimit)}
 	case placement.PromoteBrokers:
 		l.record.Demoted = brokerids.Without(l.record.Demoted, op.Brokers)
 	}

@@ -36,7 +36,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 		return nil, err
 	}
 	l := &reconciliation{Reconciler: r, kubernetesState: kubernetesState{kafka: kafka}, inMemory: r.inMemoryStates.Of(kafka)}
-	data, hasRecord, err := r.store.Read(ctx, records.OfLeaders(kafka))
+	data, hasRecord, err := r.store.Read(ctx, records.LeadersConfigMap(kafka))
 	switch {
 	case errors.Is(err, records.ErrNameTaken):
 		l.recordErr = err
@@ -59,9 +59,9 @@ func (l *reconciliation) readPolicyAndOtherRebalances(ctx context.Context) (err 
 		return err
 	}
 	l.demoted, _ = l.policy.Demoted() // an invalid annotation blocks all changes anyway
-	if l.policy.Owner() != moves.SluiceAlone {
+	if l.policy.RebalanceOwner() != moves.SluiceRunsCluster {
 		var data map[string]string
-		data, _, l.scalingErr = l.store.Read(ctx, records.OfScaling(l.kafka))
+		data, _, l.scalingErr = l.store.Read(ctx, records.StrimziStateConfigMap(l.kafka))
 		if l.scalingErr == nil {
 			l.scaling, l.scalingErr = strimziscaling.ParseRecord(data)
 		}

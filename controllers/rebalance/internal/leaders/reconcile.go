@@ -45,7 +45,7 @@ type Reconciler struct {
 // inMemoryState is what is remembered of a Kafka between reconciliations. After a restart of the operator it is empty, so
 // traffic has to be uneven for the whole minImbalanceDuration again before leaders change.
 type inMemoryState struct {
-	imbalances leadership.Watch
+	imbalances leadership.ImbalanceDetector
 	// change is nil unless leaders are changing.
 	change *leaderChange
 	// advice tells the user what to do about uneven traffic. It is set when changing leaders cannot help, and advisedAt is
@@ -107,9 +107,9 @@ func (l *reconciliation) reconcileAndWriteStatus(ctx context.Context) (time.Dura
 	}
 	requeueAfter, err := l.continueOrBeginChange(ctx)
 	if err != nil && !apierrors.IsConflict(err) {
-		l.dropChangeAndWait(driver.Cause(err))
+		l.dropChangeAndWait(driver.ShortErrorText(err))
 	}
-	if errors.Is(err, driver.ErrNotRunning) {
+	if errors.Is(err, driver.ErrNoBrokerRunning) {
 		return baseInterval, l.writeRecord(ctx)
 	}
 	return requeueAfter, errors.Join(err, l.writeRecord(ctx))
@@ -133,7 +133,7 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 		l.dropChangeAndWait(why)
 		return baseInterval, nil
 	}
-	snapshot, err := l.env.Observe(ctx, l.policy, placement.Leaders)
+	snapshot, err := l.env.Observe(ctx, l.policy, placement.BalanceLeaders)
 	if err != nil {
 		return 0, err
 	}
@@ -167,12 +167,12 @@ func (l *reconciliation) writeRecord(ctx context.Context) error {
 	}
 	hasProposedRebalance := !l.record.OfferedAt.IsZero()
 	if l.kafka.KeepsBalanced() || l.hasDemotions() || hasProposedRebalance {
-		return l.store.Write(ctx, records.OfLeaders(l.kafka), func(before map[string]string) map[string]string {
-			l.record.NoteChanges(before, l.env.Clock.Now())
+		return l.store.Write(ctx, records.LeadersConfigMap(l.kafka), func(before map[string]string) map[string]string {
+			l.record.UpdateStateTimestamps(before, l.env.Clock.Now())
 			return l.record.Data(before)
 		})
 	}
-	return l.store.Delete(ctx, records.OfLeaders(l.kafka))
+	return l.store.Delete(ctx, records.LeadersConfigMap(l.kafka))
 }
 
 func (l *reconciliation) reportUnusableRecord(err error) {
@@ -181,7 +181,7 @@ func (l *reconciliation) reportUnusableRecord(err error) {
 		return
 	}
 	l.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no leader is changed: "+
-		"correct the value, or go back to the version of Sluice that wrote it", records.OfLeaders(l.kafka).Key, err))
+		"correct the value, or go back to the version of Sluice that wrote it", records.LeadersConfigMap(l.kafka).Key, err))
 }
 
 func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Event(l.kafka, why, text) }

@@ -27,7 +27,7 @@ func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cl
 		return err
 	}
 	// next is the ConfigMap that should replace stored. It is nil, without an error, if there is nothing to write.
-	next, err := facts.Next(resource, stored, factsOf(cluster, observedAt), observedAt)
+	next, err := facts.DesiredConfigMap(resource, stored, factsOf(cluster, observedAt), observedAt)
 	switch {
 	case next == nil:
 		return err
@@ -50,8 +50,8 @@ func factsOf(cluster *health.Cluster, observedAt time.Time) *facts.Cluster {
 	current := facts.Of(observed.Cluster{
 		At: observedAt, Registration: observed.Known(cluster.Registration),
 		// The partitions count as unknown if cluster.Stale holds an error, which says that the metadata may be outdated.
-		Partitions: observed.From(cluster.Partitions, cluster.Stale), LogDirs: cluster.LogDirs,
+		Partitions: observed.From(cluster.Partitions, cluster.StaleMetadataErr), LogDirs: cluster.LogDirs,
 	})
-	current.ExpiresAt = new(observedAt.Add(facts.Lifetime))
+	current.ExpiresAt = new(observedAt.Add(facts.LifetimeWithStrimzi))
 	return current
 }

@@ -135,7 +135,7 @@ func (r *Reconciler) observeAndPublish(ctx context.Context, k driver.Key, resour
 	}
 	h.published = next
 	if isWritable {
-		if err := r.store.Write(ctx, records.OfHealth(resource), next.Data); err != nil {
+		if err := r.store.Write(ctx, records.HealthConfigMap(resource), next.Data); err != nil {
 			return ctrl.Result{}, fmt.Errorf("writing the health of Kafka %s: %w", k, err)
 		}
 	}
@@ -146,8 +146,8 @@ func (r *Reconciler) isMonitored(resource *apiv1.Kafka) bool {
 	if resource == nil || resource.DeletionTimestamp != nil || resource.Status.ClusterID == "" {
 		return false
 	}
-	owner := moves.PolicyOf(resource).Owner()
-	return owner == moves.SluiceAlone || owner == moves.SluiceBesideStrimzi && r.includesStrimziClusters
+	owner := moves.PolicyOf(resource).RebalanceOwner()
+	return owner == moves.SluiceRunsCluster || owner == moves.SluiceBesideStrimzi && r.includesStrimziClusters
 }
 
 // forget deletes the report of a cluster that is no longer observed, because it would be taken for a current one.
@@ -159,7 +159,7 @@ func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.K
 		return nil
 	}
 	// If the chart value clusters.namespaces is set, the operator may have no access to the ConfigMaps of other namespaces.
-	if err := r.store.Delete(ctx, records.OfHealth(resource)); !errors.Is(err, records.ErrNameTaken) && !apierrors.IsForbidden(err) {
+	if err := r.store.Delete(ctx, records.HealthConfigMap(resource)); !errors.Is(err, records.ErrNameTaken) && !apierrors.IsForbidden(err) {
 		return err
 	}
 	return nil
@@ -168,7 +168,7 @@ func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.K
 // readRecord reads the stored health. If the ConfigMap belongs to somebody else or cannot be parsed, it records an Event and
 // returns isWritable false. The health is then still reported in metrics and Events.
 func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *history) (stored health.Record, isWritable bool, err error) {
-	record := records.OfHealth(resource)
+	record := records.HealthConfigMap(resource)
 	data, exists, err := r.store.Read(ctx, record)
 	var problem string
 	switch {
@@ -193,7 +193,7 @@ func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*
 	wasMoving := r.env.Locks.IsLocked(resource.Status.ClusterID)
 	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
 	if err != nil {
-		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.Cause(kafka.Explain(err))}}
+		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.ShortErrorText(kafka.Explain(err))}}
 	}
 	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // the reconcilers that plan moves report an invalid limit
 	// While a rebalance has locked the cluster, throttles are not reported as leftovers, because the rebalance keeps them
@@ -204,7 +204,7 @@ func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*
 		policy, _ := r.env.ReadPolicy(ctx, resource) // after an error, the message merely lacks the pod names
 		if pods := nodepool.ControllerPods(resource.Name, policy.Pools); len(pods) > 0 {
 			slices.Sort(pods)
-			findings[i].Message += ". The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed)
+			findings[i].Message += ". The controllers run in " + words.NounWithNames("pod", pods, nodepool.MaxControllersNamed)
 		}
 	}
 	return cluster, findings

@@ -39,7 +39,7 @@ type cordonWait struct {
 // awaitCordon reports whether a rebalance still waits for the log directories that it empties to be cordoned, and when to
 // check again. The cluster controller cordons them once the status of the KafkaRebalance says that the rebalance has begun.
 func (r *reconciliation) awaitCordon(ctx context.Context) (isWaiting bool, requeueAfter time.Duration, err error) {
-	dirsToEmpty := kafkarebalance.EmptiedDirs(r.Rebalance)
+	dirsToEmpty := kafkarebalance.DirsBeingEmptied(r.Rebalance)
 	now := r.env.Clock.Now()
 	wait := &r.inMemory.cordonWait
 	if wait.sessionID != r.Rebalance.Status.SessionID {
@@ -60,7 +60,7 @@ func (r *reconciliation) awaitCordon(ctx context.Context) (isWaiting bool, reque
 	case len(uncordoned) > 0 && now.Sub(wait.since) < cordonTimeout:
 		why := "the cordon of " + strings.Join(uncordoned, ", ")
 		return true, cordonPollInterval, r.writeStatus(ctx, kafkarebalance.Report{
-			State: apiv1.RebalanceRebalancing, Message: "waiting for " + why, Progress: kafkarebalance.Waiting(r.Rebalance, why),
+			State: apiv1.RebalanceRebalancing, Message: "waiting for " + why, Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, why),
 		})
 	case len(uncordoned) > 0:
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied, because these could not be cordoned: %s; "+

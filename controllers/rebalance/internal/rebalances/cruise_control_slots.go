@@ -43,7 +43,7 @@ func (r *reconciliation) callsCruiseControl() bool {
 	switch r.decision.Verb {
 	case kafkarebalance.Propose:
 		return r.CruiseControl.URL != ""
-	case kafkarebalance.Move, kafkarebalance.Halt:
+	case kafkarebalance.Move, kafkarebalance.StopMoves:
 		return r.storedSession().CruiseControl.URL != ""
 	}
 	return false

@@ -56,7 +56,7 @@ func (b builtinEngine) makeProposal(ctx context.Context) (none kafkarebalance.Of
 	if _, err := request.Operation(&proposal.Snapshot{}); err != nil {
 		return none, moves.Invalid(err)
 	}
-	wantsTraffic := kafkarebalance.WantsTraffic(b.Rebalance, b.policy.Kafka)
+	wantsTraffic := kafkarebalance.ShouldBalanceTraffic(b.Rebalance, b.policy.Kafka)
 	if wantsTraffic {
 		if request.Traffic, err = b.measurements.ForPlan(b.cluster(), request.Mode, &b.inMemory.trafficWait); err != nil {
 			return none, err
@@ -68,13 +68,13 @@ func (b builtinEngine) makeProposal(ctx context.Context) (none kafkarebalance.Of
 	}
 	offer, err := kafkarebalance.BuiltinOffer(b.Rebalance, p)
 	if wantsTraffic && request.Traffic == nil {
-		offer.Report.Warn(kafkarebalance.ReasonTrafficNotMeasured, kafkarebalance.WithoutTraffic)
+		offer.Report.Warn(kafkarebalance.ReasonTrafficNotMeasured, kafkarebalance.MessagePlannedWithoutTraffic)
 	}
 	return offer, err
 }
 
 func (b builtinEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return b.inMemory.tracker.Move(ctx, b.executions.Builtin(b.job(), b.policy), settings)
+	return b.inMemory.tracker.Move(ctx, b.executions.BuiltinEngine(b.job(), b.policy), settings)
 }
 
 type cruiseControlEngine struct {
@@ -90,7 +90,7 @@ func (c cruiseControlEngine) makeProposal(ctx context.Context) (none kafkarebala
 		return none, moves.Invalid(err)
 	}
 	// Brokers that must get no new replicas are treated as cordoned, even if Kafka does not report a cordon for them.
-	closedBrokers, err := c.policy.Closed()
+	closedBrokers, err := c.policy.BrokersClosedToReplicas()
 	if err != nil {
 		return none, err
 	}
@@ -103,7 +103,7 @@ func (c cruiseControlEngine) makeProposal(ctx context.Context) (none kafkarebala
 		return none, err
 	}
 	defer kafka.Close()
-	result, err := c.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: moves.WithoutReasons(closedBrokers)})
+	result, err := c.dryRun(ctx, kafka, ccexecutor.RebalanceSpec{Request: request, Cordons: moves.BrokerIDSet(closedBrokers)})
 	if err != nil {
 		return none, err
 	}
@@ -125,7 +125,7 @@ func (c cruiseControlEngine) makeProposal(ctx context.Context) (none kafkarebala
 
 // dryRun asks Cruise Control for a proposal, or polls the task of an earlier call. The result is empty if the state of the
 // cluster makes a request unnecessary.
-func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
+func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, order ccexecutor.RebalanceSpec) (none cruisecontrol.Result, err error) {
 	current, err := c.client.Executor(ctx)
 	if err != nil {
 		return none, err
@@ -149,7 +149,7 @@ func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, ord
 	switch {
 	case errors.Is(err, cruisecontrol.ErrPending):
 		c.inMemory.dryRunTask = result.Task
-	case cluster.Final(request, err):
+	case cluster.IsPermanentError(request, err):
 		return none, moves.Invalid(err)
 	}
 	return result, err
@@ -157,7 +157,7 @@ func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, ord
 
 func (c cruiseControlEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
 	// moves.Engine only wraps the function that Move calls once to advance the execution.
-	return c.inMemory.tracker.Move(ctx, moves.Engine{Turn: c.advanceTask, IsCruiseControl: true}, settings)
+	return c.inMemory.tracker.Move(ctx, moves.Engine{RunIteration: c.advanceTask, IsCruiseControl: true}, settings)
 }
 
 // advanceTask starts, polls or stops the task in which Cruise Control executes the proposal.
@@ -169,7 +169,7 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 	if err != nil {
 		return none, err
 	}
-	if settings, err = c.policy.Restrict(settings); err != nil {
+	if settings, err = c.policy.WithCordonsAndDemotions(settings); err != nil {
 		return none, err
 	}
 	if e.CruiseControl == nil {
@@ -177,10 +177,10 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 		// possible if the finalizer was already there, because it is added before the first move, and is assumed for a stop.
 		e.CruiseControl = &ccexecutor.Execution{
 			CruiseControl: c.client, Kafka: e.Client, Clock: c.env.Clock,
-			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), Rates: e.Plan.Throttles.Rates, Begun: c.hadFinalizer || settings.Stop,
+			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), OriginalRates: e.Plan.Throttles.Rates, MayHaveStartedTask: c.hadFinalizer || settings.Stop,
 		}
 	}
-	progress, err := e.CruiseControl.Turn(ctx, ccexecutor.Order{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})
+	progress, err := e.CruiseControl.Turn(ctx, ccexecutor.RebalanceSpec{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})
 	e.LastCallFailed = err != nil
 	return progress, err
 }

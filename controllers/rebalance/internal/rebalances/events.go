@@ -18,7 +18,7 @@ func (r *reconciliation) event(reason driver.EventReason, format string, args ..
 // leftBehind describes what the rebalance could not clean up in Kafka, such as replication throttles. If it is not empty, it
 // is reported in a Warning.
 func (r *reconciliation) recordStateEvent(report kafkarebalance.Report, leftBehind string) {
-	reason := driver.ReasonOfEntering(report.State)
+	reason := driver.EventReasonForState(report.State)
 	if report.Reason == kafkarebalance.ReasonCruiseControlFailed {
 		reason = driver.ReasonCruiseControlFailed
 	}

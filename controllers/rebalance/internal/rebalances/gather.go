@@ -30,10 +30,12 @@ func (s *gatheredInput) storedSession() kafkarebalance.Session {
 }
 
 // lockHolder returns the identity under which the KafkaRebalance locks its cluster.
-func (s *gatheredInput) lockHolder() moves.Holder { return kafkarebalance.Holder(s.Rebalance) }
+func (s *gatheredInput) lockHolder() moves.Holder { return kafkarebalance.LockHolder(s.Rebalance) }
 
 // configMaps identifies the ConfigMaps that store the progress and the proposals of the KafkaRebalance.
-func (s *gatheredInput) configMaps() records.Record { return records.OfRebalance(s.Rebalance) }
+func (s *gatheredInput) configMaps() records.ConfigMapRef {
+	return records.ProgressConfigMap(s.Rebalance)
+}
 
 // cluster returns the cluster to connect to. The connection always uses the internal listeners of Sluice's own pods, even if
 // the Kafka has just been handed back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
@@ -60,8 +62,8 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*gatheredInput, 
 		}
 	}
 	strimziIsInstalled := false
-	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // for its own clusters, Sluice need not look for Strimzi
-		strimziIsInstalled, err = podsets.Served(r.env.Mapper)
+	if s.policy.Kafka == nil || s.policy.RebalanceOwner() != moves.SluiceRunsCluster { // for its own clusters, Sluice need not look for Strimzi
+		strimziIsInstalled, err = podsets.IsCRDInstalled(r.env.Mapper)
 	}
 	s.Input = kafkarebalance.InputOf(rebalance, s.policy, strimziIsInstalled)
 	return s, err

@@ -35,7 +35,7 @@ func (a *inMemoryState) resetForDecision(d kafkarebalance.Decision) {
 		a.lastVerb = d.Verb
 		a.dryRunTask = ""
 	}
-	if d.Next == apiv1.RebalancePendingProposal {
+	if d.NextState == apiv1.RebalancePendingProposal {
 		// The user has asked for a new proposal, so the retry limits start over. When Sluice plans again by itself, the state
 		// also becomes PendingProposal, but without a Decision, so the limits keep counting.
 		a.tracker.Restart()

@@ -19,13 +19,13 @@ import (
 
 // move begins, continues or stops the execution of an approved proposal.
 func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
-	isStopping := r.decision.Verb == kafkarebalance.Halt
+	isStopping := r.decision.Verb == kafkarebalance.StopMoves
 	if !isStopping && r.Rebalance.State() != apiv1.RebalanceRebalancing {
 		return r.beginRebalance(ctx)
 	}
 	// Without the finalizer a deletion would leave throttles behind. If the annotation strimzi.io/rebalance asks for a stop,
 	// it is kept until the rebalance has stopped.
-	err := r.editMetadata(ctx, !isStopping && r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) {
+	err := r.editMetadata(ctx, !isStopping && r.decision.RemovesRebalanceAnnotation, func(changed *apiv1.KafkaRebalance) {
 		if changed.DeletionTimestamp == nil {
 			controllerutil.AddFinalizer(changed, apiv1.FinalizerRebalance)
 		}
@@ -48,19 +48,19 @@ func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
 	switch result.State {
 	case moves.Blocked:
 		return r.reportBlocked(ctx, result.Err)
-	case moves.Lost:
+	case moves.PlanLost:
 		message := strings.TrimSuffix(result.Err.Error()+"; "+result.LeftBehind(), "; ")
 		r.event(driver.ReasonProposalOutOfDate, "A new proposal is being made: %s", message)
 		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{
 			State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: message,
 		})
 	case moves.Failed:
-		report, progressData := kafkarebalance.Outcome(r.Rebalance, result)
+		report, progressData := kafkarebalance.ReportAfterExecution(r.Rebalance, result)
 		return 0, r.endRebalance(ctx, report, progressData, result)
-	case moves.Moved:
+	case moves.MovesEnded:
 		return r.verify(ctx)
 	}
-	return result.Again, r.reportProgress(ctx, result.Progress)
+	return result.NextCallDelay, r.reportProgress(ctx, result.Progress)
 }
 
 // Values for the parameter stop of advanceEngine.
@@ -95,10 +95,10 @@ func (r *reconciliation) job() driver.Job {
 }
 
 func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
-	p, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().Plan)
+	p, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().PlanLocation)
 	// Cruise Control knows the reassignments itself, so its task can be polled or stopped without the stored proposal. Sluice
 	// then only loses the earlier throttle rates, which it would have restored afterward.
-	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
+	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.StopMoves
 	if isUnavailable && r.storedSession().CruiseControl.URL != "" {
 		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control's task is not affected, but the throttles that were set before this rebalance "+
 			"cannot be restored, because %v. If there were any, set them again after the rebalance has ended", err)
@@ -111,9 +111,9 @@ func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, erro
 func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Duration, error) {
 	if errors.Is(err, moves.ErrPlanUnreadable) {
 		r.eventOnce(driver.ReasonRecordUnreadable, "%v", err)
-		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{
-			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.ReasonRecordUnreadable, Message: err.Error(),
-			Progress: kafkarebalance.Waiting(r.Rebalance, "a version of Sluice that can read its proposal"),
+		return driver.WaitPollInterval, r.writeStatus(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.ReasonProposalUnreadable, Message: err.Error(),
+			Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, "a version of Sluice that can read its proposal"),
 		})
 	}
 	return r.reportWait(ctx, err)
@@ -123,12 +123,12 @@ func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Dur
 // driver.ProgressInterval.
 func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress) error {
 	// A warning about the annotation strimzi.io/rebalance is written at once, because the user has just set that annotation.
-	wasJustWritten := r.env.Clock.Since(r.inMemory.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
+	wasJustWritten := r.env.Clock.Since(r.inMemory.statusWrittenAt) < driver.ProgressInterval && r.decision.AnnotationWarning == ""
 	if wasJustWritten || r.Rebalance.DeletionTimestamp != nil {
 		return nil
 	}
-	report, progressData := kafkarebalance.Moving(p)
-	if r.decision.Verb == kafkarebalance.Halt {
+	report, progressData := kafkarebalance.ProgressReport(p)
+	if r.decision.Verb == kafkarebalance.StopMoves {
 		report.Message = fmt.Sprintf("stopping, because %s: %s", r.decision.Why, report.Message)
 	}
 	if err := r.writeProgressConfigMap(ctx, &report, progressData); err != nil {

@@ -24,28 +24,28 @@ import (
 func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	// Remove the annotation strimzi.io/rebalance first: an old approval must not apply to this proposal, which nobody has
 	// read.
-	if err := r.editMetadata(ctx, r.decision.RemovesAction, func(*apiv1.KafkaRebalance) {}); err != nil {
+	if err := r.editMetadata(ctx, r.decision.RemovesRebalanceAnnotation, func(*apiv1.KafkaRebalance) {}); err != nil {
 		return 0, err
 	}
 	session := kafkarebalance.Session{
-		Kafka: r.policy.Kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.storedSession().Plan, CruiseControl: r.CruiseControl,
+		Kafka: r.policy.Kafka.Name, SpecHash: kafkarebalance.HashSpec(r.Rebalance, r.CruiseControl), PlanLocation: r.storedSession().PlanLocation, CruiseControl: r.CruiseControl,
 	}
 	// offer has the proposal, and the status and ConfigMap data that present it to the user.
 	offer, err := r.makeCheckedProposal(ctx, session)
 	switch {
 	case errors.Is(err, moves.ErrInvalid), errors.Is(err, sampler.ErrUnmeasured):
 		return 0, r.refuseRequest(ctx, session, err)
-	case errors.Is(err, kafkarebalance.ErrVerifying), errors.Is(err, moves.ErrUnanswered), errors.Is(err, sampler.ErrSampling):
-		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
+	case errors.Is(err, kafkarebalance.ErrVerifying), errors.Is(err, moves.ErrAwaitingReplicaSizes), errors.Is(err, sampler.ErrAwaitingSamples):
+		return driver.WaitPollInterval, r.writeStatus(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
 	case err != nil:
 		return r.reportWait(ctx, err)
 	}
-	if session.Plan, err = r.store.SavePlan(ctx, r.configMaps(), session.Plan, offer.Proposal); err != nil {
+	if session.PlanLocation, err = r.store.SavePlan(ctx, r.configMaps(), session.PlanLocation, offer.Proposal); err != nil {
 		return r.reportWait(ctx, err)
 	}
 	report := offer.Report
 	report.Session = &session
-	if err := r.writeProgressConfigMap(ctx, &report, offer.Data); err != nil {
+	if err := r.writeProgressConfigMap(ctx, &report, offer.ConfigMapData); err != nil {
 		return 0, err
 	}
 	if err := r.writeStatusAndClearAnnotation(ctx, report); err != nil {
@@ -59,8 +59,8 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 // refuseRequest reports a request that cannot be planned.
 func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalance.Session, cause error) error {
 	// With no ConfigMaps and no hash, status.sessionId names no stored proposal.
-	session.Plan.Count = 0
-	session.Plan.Hash = ""
+	session.PlanLocation.ConfigMapCount = 0
+	session.PlanLocation.Hash = ""
 	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: cause.Error(), Session: &session}
 	eventReason := driver.ReasonInvalidResource
 	if errors.Is(cause, sampler.ErrUnmeasured) {
@@ -79,7 +79,7 @@ func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalan
 
 // pruneOldProposals deletes the stored proposals that are older than the proposal that the status names.
 func (r *reconciliation) pruneOldProposals(ctx context.Context) {
-	if err := r.store.PrunePlans(ctx, r.configMaps(), r.storedSession().Plan); err != nil {
+	if err := r.store.PrunePlans(ctx, r.configMaps(), r.storedSession().PlanLocation); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
@@ -128,7 +128,9 @@ const reasonNameTaken = "NameTaken"
 // writeProgressConfigMap writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning
 // to the report.
 func (r *reconciliation) writeProgressConfigMap(ctx context.Context, report *kafkarebalance.Report, data map[string]string) error {
-	err := r.store.Write(ctx, r.configMaps(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
+	err := r.store.Write(ctx, r.configMaps(), func(before map[string]string) map[string]string {
+		return kafkarebalance.MergeProgressData(before, data)
+	})
 	if errors.Is(err, records.ErrNameTaken) {
 		report.Warn(reasonNameTaken, "the progress is not published: "+err.Error())
 		return nil

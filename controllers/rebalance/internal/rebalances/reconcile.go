@@ -59,7 +59,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	if current.inMemory.tracker == nil {
 		current.inMemory.tracker = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
 	}
-	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.Next, "why", current.decision.Why)
+	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.NextState, "why", current.decision.Why)
 	if current.callsCruiseControl() {
 		if !r.CruiseControlSlots.TryAcquire(k.Namespace) {
 			return ctrl.Result{RequeueAfter: 2 * driver.ShortPause}, nil
@@ -79,7 +79,7 @@ func (r *Reconciler) forget(k driver.Key) {
 	gone := &apiv1.KafkaRebalance{}
 	gone.Namespace = k.Namespace
 	gone.Name = k.Name
-	r.executions.End(kafkarebalance.Holder(gone).Name)
+	r.executions.End(kafkarebalance.LockHolder(gone).Name)
 	r.inMemoryStates.Forget(k)
 	r.env.Metrics.Forget(k.Namespace, k.Name)
 }
@@ -95,19 +95,19 @@ type reconciliation struct {
 
 // applyDecision does what was decided, and returns when to check again; zero waits for an event.
 func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, error) {
-	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
+	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.StopMoves {
 		r.endExecution() // a rebalance that was about to begin may already hold the lock
 	}
 	r.inMemory.resetForDecision(r.decision)
 	switch d := r.decision; d.Verb {
-	case kafkarebalance.Enter:
+	case kafkarebalance.EnterState:
 		return r.enterNextState(ctx)
 	case kafkarebalance.Propose:
 		return r.propose(ctx)
-	case kafkarebalance.Move, kafkarebalance.Halt:
+	case kafkarebalance.Move, kafkarebalance.StopMoves:
 		return r.move(ctx)
-	case kafkarebalance.Release:
-		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
+	case kafkarebalance.RemoveFinalizer:
+		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{State: d.NextState, Reason: d.Reason, Message: d.Why})
 	}
 	// There is nothing to do. Warn if that is because Strimzi still runs a Kafka that is annotated for Sluice. r.policy holds
 	// the Kafka and the related resources that say whether its replicas may be moved.
@@ -122,10 +122,10 @@ func (r *reconciliation) applyDecision(ctx context.Context) (time.Duration, erro
 // enterNextState writes the state that was decided to the status.
 func (r *reconciliation) enterNextState(ctx context.Context) (time.Duration, error) {
 	d := r.decision
-	if err := r.writeStatusAndClearAnnotation(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
+	if err := r.writeStatusAndClearAnnotation(ctx, kafkarebalance.Report{State: d.NextState, Reason: d.Reason, Message: d.Why}); err != nil {
 		return 0, err
 	}
-	if d.Next == apiv1.RebalancePendingProposal {
+	if d.NextState == apiv1.RebalancePendingProposal {
 		return driver.Immediately, nil
 	}
 	return 0, nil
@@ -137,7 +137,7 @@ func (r *reconciliation) writeStatusAndClearAnnotation(ctx context.Context, repo
 	if err := r.writeStatus(ctx, report); err != nil {
 		return err
 	}
-	return r.editMetadata(ctx, r.decision.RemovesAction, func(*apiv1.KafkaRebalance) {})
+	return r.editMetadata(ctx, r.decision.RemovesRebalanceAnnotation, func(*apiv1.KafkaRebalance) {})
 }
 
 // endExecution unlocks the cluster, and drops what is remembered of the plan.
@@ -155,16 +155,16 @@ func (r *reconciliation) releaseLockAndFinalizer(ctx context.Context, report kaf
 		}
 	}
 	r.endExecution()
-	return r.editMetadata(ctx, r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) { controllerutil.RemoveFinalizer(changed, apiv1.FinalizerRebalance) })
+	return r.editMetadata(ctx, r.decision.RemovesRebalanceAnnotation, func(changed *apiv1.KafkaRebalance) { controllerutil.RemoveFinalizer(changed, apiv1.FinalizerRebalance) })
 }
 
 // writeStatus writes the status if it has changed.
 func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.Report) error {
 	before := r.Rebalance
-	if r.decision.Rejected != "" {
-		report.Warn(kafkarebalance.ReasonInvalidAnnotation, r.decision.Rejected)
+	if r.decision.AnnotationWarning != "" {
+		report.Warn(kafkarebalance.ReasonInvalidAnnotation, r.decision.AnnotationWarning)
 	}
-	report.Warn(kafkarebalance.ReasonClusterPaused, r.decision.PausedBy)
+	report.Warn(kafkarebalance.ReasonClusterPaused, r.decision.PauseWarning)
 	now := r.env.Clock.Now()
 	next := kafkarebalance.Status(before, report, now)
 	if kafkarebalance.Same(before.Status, next) {
@@ -204,11 +204,11 @@ func (r *reconciliation) editMetadata(ctx context.Context, removeAnnotation bool
 // reportWait writes to the status what a KafkaRebalance waits for. An expected cause, such as a locked cluster, is retried
 // after a fixed pause. Any other cause is returned as an error, and so retried with backoff.
 func (r *reconciliation) reportWait(ctx context.Context, cause error) (time.Duration, error) {
-	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: cause.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, cause.Error())}
+	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: cause.Error(), Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, cause.Error())}
 	report.Reason = kafkarebalance.WaitReason(cause)
 	err := r.writeStatus(ctx, report)
 	if errors.Is(cause, moves.ErrBusy) || report.Reason != "" {
-		return driver.BusyRetry, err
+		return driver.WaitPollInterval, err
 	}
 	return 0, errors.Join(cause, err)
 }

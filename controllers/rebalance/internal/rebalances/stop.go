@@ -17,15 +17,15 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 	result := r.advanceEngine(ctx, stopMoves)
 	switch {
 	case result.State == moves.Stopping:
-		return result.Again, r.reportProgress(ctx, result.Progress)
+		return result.NextCallDelay, r.reportProgress(ctx, result.Progress)
 	// There is no next state if the KafkaRebalance is being deleted, for example. The status is then not written.
-	case result.State == moves.Blocked && r.decision.Next == "":
-		return driver.BusyRetry, nil
+	case result.State == moves.Blocked && r.decision.NextState == "":
+		return driver.WaitPollInterval, nil
 	case result.State == moves.Blocked:
-		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{
+		return driver.WaitPollInterval, r.writeStatus(ctx, kafkarebalance.Report{
 			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(result.Err),
 			Message:  fmt.Sprintf("stopping, because %s: %v", r.decision.Why, result.Err),
-			Progress: kafkarebalance.Waiting(r.Rebalance, result.Err.Error()),
+			Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, result.Err.Error()),
 		})
 	}
 	return r.enterStateAfterStop(ctx, result)
@@ -33,7 +33,7 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 
 // enterStateAfterStop moves a KafkaRebalance whose moves have stopped to its next state, which depends on why it was stopped.
 func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
-	report, progressData := r.decision.Halted(r.Rebalance, result)
+	report, progressData := r.decision.ReportAfterStop(r.Rebalance, result)
 	// A rebalance that was only paused stays in the state Rebalancing.
 	if report.State == apiv1.RebalanceRebalancing && r.storedSession().CruiseControl.URL != "" {
 		if err := r.renewSessionID(ctx, &report); err != nil {
@@ -57,7 +57,7 @@ func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.R
 // Sluice recognizes its tasks in Cruise Control by the ID. With the old ID, the resumed rebalance would find the stopped task
 // and take it for a failure.
 func (r *reconciliation) renewSessionID(ctx context.Context, report *kafkarebalance.Report) error {
-	if _, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
+	if _, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().PlanLocation); errors.Is(err, moves.ErrPlanUnreadable) {
 		return nil // keep the proposal for a version of Sluice that can read it
 	}
 	p, err := r.loadPlan(ctx)
@@ -65,7 +65,7 @@ func (r *reconciliation) renewSessionID(ctx context.Context, report *kafkarebala
 		return err
 	}
 	session := r.storedSession()
-	session.Plan, err = r.store.SavePlan(ctx, r.configMaps(), session.Plan, p)
+	session.PlanLocation, err = r.store.SavePlan(ctx, r.configMaps(), session.PlanLocation, p)
 	report.Session = &session
 	return err
 }

@@ -21,11 +21,11 @@ func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
 		result.Progress.Note = kafkarebalance.VerifyingMessage(result.Verdict)
 		return driver.VerifyInterval, r.reportProgress(ctx, result.Progress)
 	}
-	report, progressData := kafkarebalance.Outcome(r.Rebalance, result)
+	report, progressData := kafkarebalance.ReportAfterExecution(r.Rebalance, result)
 	if err := r.endRebalance(ctx, report, progressData, result); err != nil || result.State != moves.Replanning {
 		return 0, err
 	}
-	return max(result.Again, driver.Immediately), nil // a delay of zero would not requeue at all
+	return max(result.NextCallDelay, driver.Immediately), nil // a delay of zero would not requeue at all
 }
 
 func (b builtinEngine) verify(ctx context.Context, e *driver.Execution) moves.Result {

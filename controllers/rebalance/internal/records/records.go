@@ -38,37 +38,39 @@ const (
 // ErrNameTaken means that a ConfigMap belongs to somebody else.
 var ErrNameTaken = errors.New("is not Sluice's: rename or delete it")
 
-// Record identifies a ConfigMap in which a reconciler keeps its state, such as the progress of a rebalance, and the resource
+// ConfigMapRef identifies a ConfigMap in which a reconciler keeps its state, such as the progress of a rebalance, and the resource
 // that owns this ConfigMap. The proposals (plans of reassignments) that belong to this state are stored in further ConfigMaps,
 // <name>-plan-<number>. All these ConfigMaps are deleted with the owner.
-type Record struct {
+type ConfigMapRef struct {
 	driver.Key
 	owner metav1.OwnerReference
 	// kafkaName is the name of the Kafka.
 	kafkaName string
 }
 
-// OfRebalance identifies the ConfigMap with the progress of a KafkaRebalance.
-func OfRebalance(r *apiv1.KafkaRebalance) Record {
-	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), kafkaName: kafkarebalance.KafkaOf(r)}
+// ProgressConfigMap identifies the ConfigMap with the progress of a KafkaRebalance.
+func ProgressConfigMap(r *apiv1.KafkaRebalance) ConfigMapRef {
+	return ConfigMapRef{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), kafkaName: kafkarebalance.KafkaOf(r)}
 }
 
-// OfScaling identifies the ConfigMap with the state of the scale-ups, scale-downs and requested rebalances of a Kafka that
+// StrimziStateConfigMap identifies the ConfigMap with the state of the scale-ups, scale-downs and requested rebalances of a Kafka that
 // Strimzi runs.
-func OfScaling(kafka *apiv1.Kafka) Record {
+func StrimziStateConfigMap(kafka *apiv1.Kafka) ConfigMapRef {
 	return ofKafka(kafka, strimziscaling.ConfigMapName(kafka.Name))
 }
 
-// OfLeaders identifies the ConfigMap with the state of the demotions and the leader balance of a Kafka.
-func OfLeaders(kafka *apiv1.Kafka) Record {
+// LeadersConfigMap identifies the ConfigMap with the state of the demotions and the leader balance of a Kafka.
+func LeadersConfigMap(kafka *apiv1.Kafka) ConfigMapRef {
 	return ofKafka(kafka, leadership.ConfigMapName(kafka.Name))
 }
 
-// OfHealth identifies the ConfigMap with the health of a Kafka.
-func OfHealth(kafka *apiv1.Kafka) Record { return ofKafka(kafka, health.ConfigMapName(kafka.Name)) }
+// HealthConfigMap identifies the ConfigMap with the health of a Kafka.
+func HealthConfigMap(kafka *apiv1.Kafka) ConfigMapRef {
+	return ofKafka(kafka, health.ConfigMapName(kafka.Name))
+}
 
-func ofKafka(kafka *apiv1.Kafka, name string) Record {
-	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), kafkaName: kafka.Name}
+func ofKafka(kafka *apiv1.Kafka, name string) ConfigMapRef {
+	return ConfigMapRef{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), kafkaName: kafka.Name}
 }
 
 // OwnerReference returns a controller reference to owner. It does not set blockOwnerDeletion, which would need the permission
@@ -84,19 +86,19 @@ type Store struct {
 	Writer client.Client
 }
 
-func (r Record) partName(n int) driver.Key {
+func (r ConfigMapRef) partName(n int) driver.Key {
 	return driver.Key{Namespace: r.Namespace, Name: r.Name + "-plan-" + strconv.Itoa(n)}
 }
 
 // newConfigMap returns an empty ConfigMap that belongs to the owner of r. It deliberately lacks the managed-by label of a
 // cluster's other resources, because the cluster controller would then keep it in its cache.
-func (r Record) newConfigMap(k driver.Key) *corev1.ConfigMap {
+func (r ConfigMapRef) newConfigMap(k driver.Key) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 		Namespace: k.Namespace, Name: k.Name, Labels: map[string]string{apiv1.LabelCluster: r.kafkaName}, OwnerReferences: []metav1.OwnerReference{r.owner},
 	}}
 }
 
-func (r Record) owns(cm *corev1.ConfigMap) bool {
+func (r ConfigMapRef) owns(cm *corev1.ConfigMap) bool {
 	owner := metav1.GetControllerOf(cm)
 	return owner != nil && owner.UID == r.owner.UID || r.hasLostOwner(cm)
 }
@@ -105,14 +107,14 @@ func (r Record) owns(cm *corev1.ConfigMap) bool {
 // in a restore from a backup. Sluice writes other ConfigMaps for the cluster, too, which their labels rule out: the ConfigMaps
 // of Kafka nodes have LabelManagedBy, and the ConfigMap that tells the admission webhook what the brokers store has
 // LabelFacts.
-func (r Record) hasLostOwner(cm *corev1.ConfigMap) bool {
+func (r ConfigMapRef) hasLostOwner(cm *corev1.ConfigMap) bool {
 	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.kafkaName &&
 		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&
 		slices.ContainsFunc(cm.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
 // update writes the data of a ConfigMap, and restores its owner reference if that was lost.
-func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data map[string]string) error {
+func (s Store) update(ctx context.Context, r ConfigMapRef, cm *corev1.ConfigMap, data map[string]string) error {
 	changed := cm.DeepCopy()
 	changed.Data = data
 	if r.hasLostOwner(cm) {
@@ -127,28 +129,28 @@ func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data 
 // contents. The numbers continue after those of the previous proposal, which has to stay intact as long as the status refers
 // to it. For example, if the previous proposal is in <name>-plan-0 and <name>-plan-1, the new proposal begins in
 // <name>-plan-2.
-func (s Store) SavePlan(ctx context.Context, r Record, previous kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
+func (s Store) SavePlan(ctx context.Context, r ConfigMapRef, previous kafkarebalance.PlanLocation, p *proposal.Proposal) (kafkarebalance.PlanLocation, error) {
 	data, err := proposal.Encode(p)
 	if err != nil {
-		return kafkarebalance.Plan{}, err
+		return kafkarebalance.PlanLocation{}, err
 	}
 	sum := sha256.Sum256(data)
-	saved := kafkarebalance.Plan{First: previous.First + previous.Count, Hash: hex.EncodeToString(sum[:])}
-	for ; len(data) > 0; saved.Count++ {
-		cm := r.newConfigMap(r.partName(saved.First + saved.Count))
+	saved := kafkarebalance.PlanLocation{First: previous.First + previous.ConfigMapCount, Hash: hex.EncodeToString(sum[:])}
+	for ; len(data) > 0; saved.ConfigMapCount++ {
+		cm := r.newConfigMap(r.partName(saved.First + saved.ConfigMapCount))
 		part := data[:min(len(data), partSize)]
 		data = data[len(part):]
 		cm.BinaryData = map[string][]byte{partKey: part}
 		cm.Immutable = new(true)
 		if err := s.create(ctx, r, cm); err != nil {
-			return kafkarebalance.Plan{}, fmt.Errorf("store the proposal: %w", err)
+			return kafkarebalance.PlanLocation{}, fmt.Errorf("store the proposal: %w", err)
 		}
 	}
 	return saved, nil
 }
 
 // create creates a ConfigMap. It replaces one of the same name that a failed attempt left behind.
-func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error {
+func (s Store) create(ctx context.Context, r ConfigMapRef, cm *corev1.ConfigMap) error {
 	err := s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	if !apierrors.IsAlreadyExists(err) {
 		return err
@@ -161,7 +163,7 @@ func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error
 }
 
 // delete deletes a ConfigMap that belongs to the owner of r, and reports whether it existed. An error may be ErrNameTaken.
-func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error) {
+func (s Store) delete(ctx context.Context, r ConfigMapRef, k driver.Key) (bool, error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, k)
 	if cm == nil || err != nil {
 		return false, err
@@ -173,7 +175,7 @@ func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error)
 }
 
 // Read returns the data of the ConfigMap r. An error may be ErrNameTaken.
-func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exists bool, err error) {
+func (s Store) Read(ctx context.Context, r ConfigMapRef) (data map[string]string, exists bool, err error) {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
 	if cm == nil {
 		return nil, false, err
@@ -185,15 +187,15 @@ func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exis
 }
 
 // Delete deletes the ConfigMap r, if it exists.
-func (s Store) Delete(ctx context.Context, r Record) error {
+func (s Store) Delete(ctx context.Context, r ConfigMapRef) error {
 	_, err := s.delete(ctx, r, r.Key)
 	return err
 }
 
 // LoadPlan reads a proposal. An error may be moves.ErrPlanLost or moves.ErrPlanUnreadable.
-func (s Store) LoadPlan(ctx context.Context, r Record, location kafkarebalance.Plan) (*proposal.Proposal, error) {
+func (s Store) LoadPlan(ctx context.Context, r ConfigMapRef, location kafkarebalance.PlanLocation) (*proposal.Proposal, error) {
 	var data []byte
-	for n := range location.Count {
+	for n := range location.ConfigMapCount {
 		cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.partName(location.First+n))
 		if err != nil {
 			return nil, err
@@ -226,7 +228,7 @@ func (s Store) LoadPlan(ctx context.Context, r Record, location kafkarebalance.P
 }
 
 // PrunePlans deletes the ConfigMaps of all proposals that are older than current.
-func (s Store) PrunePlans(ctx context.Context, r Record, current kafkarebalance.Plan) error {
+func (s Store) PrunePlans(ctx context.Context, r ConfigMapRef, current kafkarebalance.PlanLocation) error {
 	for n := current.First - 1; n >= 0; n-- {
 		if existed, err := s.delete(ctx, r, r.partName(n)); err != nil || !existed {
 			return err
@@ -237,7 +239,7 @@ func (s Store) PrunePlans(ctx context.Context, r Record, current kafkarebalance.
 
 // Write writes the ConfigMap r; change gets its current data. If the ConfigMap belongs to somebody else, it is not changed and
 // the error is ErrNameTaken.
-func (s Store) Write(ctx context.Context, r Record, change func(before map[string]string) map[string]string) error {
+func (s Store) Write(ctx context.Context, r ConfigMapRef, change func(before map[string]string) map[string]string) error {
 	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
 	if err != nil {
 		return err

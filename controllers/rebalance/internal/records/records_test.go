@@ -17,7 +17,7 @@ import (
 )
 
 func TestOwnerlessConfigMapIsAdoptedOnlyIfSluiceWroteItForARebalance(t *testing.T) {
-	r := Record{Key: driver.Key{Namespace: "kafka", Name: "it"}, kafkaName: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
+	r := ConfigMapRef{Key: driver.Key{Namespace: "kafka", Name: "it"}, kafkaName: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
 	for name, tc := range map[string]struct {
 		manager, label, value string
 		adopted               bool
@@ -42,7 +42,7 @@ func TestOwnerlessConfigMapIsAdoptedOnlyIfSluiceWroteItForARebalance(t *testing.
 
 	c := ctrlfake.NewClientBuilder().WithReturnManagedFields().Build()
 	s, part := Store{Live: c, Writer: c}, &corev1.ConfigMap{}
-	at, err := s.SavePlan(t.Context(), r, kafkarebalance.Plan{}, &proposal.Proposal{})
+	at, err := s.SavePlan(t.Context(), r, kafkarebalance.PlanLocation{}, &proposal.Proposal{})
 	err = errors.Join(err, c.Get(t.Context(), r.partName(0), part))
 	part.OwnerReferences = nil
 	err = errors.Join(err, c.Update(t.Context(), part))

@@ -15,8 +15,8 @@ import (
 const WaitLimit = 5 * time.Minute
 
 var (
-	// ErrSampling means that a plan waits for a measurement.
-	ErrSampling = errors.New("waiting for samples of the traffic, which take two minutes")
+	// ErrAwaitingSamples means that a plan waits for a measurement.
+	ErrAwaitingSamples = errors.New("waiting for samples of the traffic, which take two minutes")
 	// ErrUnmeasured means that no complete measurement has arrived within WaitLimit.
 	ErrUnmeasured = errors.New("the traffic could not be measured")
 )
@@ -28,13 +28,13 @@ type Wait struct{ since, checkedAt time.Time }
 // on the mode:
 //
 //   - A scale-down gets nil at once, and is planned by the sizes and counts of replicas.
-//   - A scale-up gets ErrSampling for up to WaitLimit. Then it gets nil, like a scale-down.
-//   - All other modes get ErrSampling for up to WaitLimit, and then ErrUnmeasured.
+//   - A scale-up gets ErrAwaitingSamples for up to WaitLimit. Then it gets nil, like a scale-down.
+//   - All other modes get ErrAwaitingSamples for up to WaitLimit, and then ErrUnmeasured.
 func (m *Measurements) ForPlan(c driver.Cluster, mode placement.Mode, wait *Wait) (*traffic.Measurement, error) {
 	// Copying replicas is costly, so such plans use the average of the last hours. Changing leaders is cheap, so those plans
 	// follow the traffic of the last minutes.
-	read := m.Mean
-	if mode == placement.Leaders {
+	read := m.LongTermMean
+	if mode == placement.BalanceLeaders {
 		read = m.Latest
 	}
 	measured := read(c)
@@ -57,7 +57,7 @@ func (m *Measurements) ForPlan(c driver.Cluster, mode placement.Mode, wait *Wait
 	wait.checkedAt = now
 	switch deadline := wait.since.Add(WaitLimit); {
 	case now.Before(deadline):
-		return nil, fmt.Errorf("%w; at most until %s", ErrSampling, deadline.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("%w; at most until %s", ErrAwaitingSamples, deadline.UTC().Format(time.RFC3339))
 	case mode == placement.AddBrokers: // filling a new broker by replica sizes beats leaving it empty
 		return nil, nil
 	}

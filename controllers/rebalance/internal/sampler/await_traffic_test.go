@@ -26,11 +26,11 @@ func TestNoPlanUsesATrafficMeasurementThatLacksABroker(t *testing.T) {
 	if b, err := plan(placement.RemoveBrokers); b != nil || err != nil {
 		t.Errorf("a removal is planned with %+v: %v", b, err)
 	}
-	for range WaitLimit / driver.BusyRetry {
-		if _, err := plan(placement.Full); !errors.Is(err, ErrSampling) {
+	for range WaitLimit / driver.WaitPollInterval {
+		if _, err := plan(placement.Full); !errors.Is(err, ErrAwaitingSamples) {
 			t.Fatalf("got %v, want it to wait", err)
 		}
-		clock.Step(driver.BusyRetry)
+		clock.Step(driver.WaitPollInterval)
 	}
 	if _, err := plan(placement.Full); !errors.Is(err, ErrUnmeasured) || !strings.Contains(err.Error(), "Broker 1 timed out") {
 		t.Errorf("got %v", err)

@@ -37,9 +37,9 @@ func (m *Measurements) Latest(c driver.Cluster) *traffic.Measurement {
 	return m.histories[c].Latest()
 }
 
-// Mean is like Latest, but returns the average over hours if the cluster has been sampled for that long. It is for plans that
+// LongTermMean is like Latest, but returns the average over hours if the cluster has been sampled for that long. It is for plans that
 // copy replicas, which are too costly to base on a short peak.
-func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
+func (m *Measurements) LongTermMean(c driver.Cluster) *traffic.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.isFresh(c) {

@@ -91,11 +91,11 @@ func (r *Reconciler) isSamplingRequested(ctx context.Context, kafka *apiv1.Kafka
 		return false, nil
 	case kafka.MeasuresTraffic():
 		return true, nil
-	case moves.PolicyOf(kafka).Owner() != moves.SluiceAlone || moves.PolicyOf(kafka).UsesCruiseControl():
+	case moves.PolicyOf(kafka).RebalanceOwner() != moves.SluiceRunsCluster || moves.PolicyOf(kafka).UsesCruiseControl():
 		return false, nil // Sluice does not plan the KafkaRebalances of this Kafka
 	}
 	rebalances, err := r.env.RebalancesOf(ctx, kafka)
-	return slices.ContainsFunc(rebalances, kafkarebalance.AsksForSamples), err
+	return slices.ContainsFunc(rebalances, kafkarebalance.RequiresTrafficMeasurement), err
 }
 
 // samplingStateOf returns the sampling state of a cluster. It starts with a new state if the Kafka has none yet, if its
@@ -186,7 +186,7 @@ func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *sa
 				apiv1.AnnotationTopicsListener, apiv1.AnnotationTopicsCredentials)
 		}
 		r.env.Recorder.Eventf(kafka, nil, driver.ReasonTrafficNotMeasured.Type(), string(driver.ReasonTrafficNotMeasured), "Sample",
-			"Traffic is not measured: %s. %s", driver.Cause(err), fix)
+			"Traffic is not measured: %s. %s", driver.ShortErrorText(err), fix)
 	}
 }
 

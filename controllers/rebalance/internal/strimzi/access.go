@@ -48,7 +48,7 @@ func (s *reconciliation) recordAccess(err error) {
 	access.checkedAt = now
 	access.settings = driver.ConnectionSettingsOf(s.kafka)
 	if err == nil {
-		s.inMemory.reportedEvents.End(driver.ReasonCannotConnect)
+		s.inMemory.reportedEvents.Forget(driver.ReasonCannotConnect)
 	}
 }
 
@@ -70,13 +70,13 @@ func checkAuthorization(ctx context.Context, cluster driver.Kafka, registration 
 // describeAccessFailure says why the last attempt has failed, and what to do.
 func (s *reconciliation) describeAccessFailure() string {
 	err := s.inMemory.lastAccess.err
-	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.Cause(err), s.describeAccessRemedy(err))
+	return fmt.Sprintf("Sluice cannot move replicas: %s. %s", driver.ShortErrorText(err), s.describeAccessRemedy(err))
 }
 
 // explainError returns the text of an error. If Kafka has denied a permission, the text also says how to grant the permission.
 func (s *reconciliation) explainError(err error) string {
 	if errors.Is(err, kafka.ErrAuthorization) {
-		return driver.Cause(err) + ". " + s.describeAccessRemedy(err)
+		return driver.ShortErrorText(err) + ". " + s.describeAccessRemedy(err)
 	}
 	return err.Error()
 }
@@ -109,7 +109,7 @@ func (s *reconciliation) reportNoAccess() time.Duration {
 	needsUserAction := errors.Is(access.err, kafka.ErrAuthorization) || errors.Is(access.err, kafka.ErrAuthentication) ||
 		errors.Is(access.err, kafka.ErrTLS) || errors.As(access.err, &driver.SettingsError{})
 	if !needsUserAction && s.env.Clock.Since(access.failingSince) < accessGracePeriod {
-		return driver.BusyRetry
+		return driver.WaitPollInterval
 	}
 	if s.inMemory.reportedEvents.IsNew(driver.ReasonCannotConnect, fmt.Sprint(access.settings, s.describeAccessRemedy(access.err))) {
 		s.event(driver.ReasonCannotConnect, s.describeAccessFailure())

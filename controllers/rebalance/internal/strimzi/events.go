@@ -33,7 +33,7 @@ func overridesRebalanceAnnotation(b moves.Blocker) bool {
 // an invalid annotation.
 func (s *reconciliation) reportBlocker() {
 	var whyIgnored, whyInvalid string
-	switch message := s.Blocker.Explain("no replica is moved"); {
+	switch message := s.Blocker.MessageWithEffect("no replica is moved"); {
 	case !s.isEnabled() && s.annotations.Request != "":
 		whyIgnored = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
 	case overridesRebalanceAnnotation(s.Blocker):

@@ -84,14 +84,14 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 	}
 	s.Blocker = s.policy.Blocker(moves.Scaling)
 	// Compare the node pools with the stored list of known brokers, to find the brokers that are being added or removed.
-	s.Pools = s.policy.StrimziScaling(s.Stored.Known)
+	s.BrokerChanges = s.policy.StrimziScaling(s.Stored.KnownBrokers)
 	if s.isEnabled() {
-		s.Request = s.Stored.Request.Update(s.annotations.Request, s.Pools)
+		s.Request = s.Stored.Request.Update(s.annotations.Request, s.BrokerChanges)
 	}
 	s.inMemory = r.inMemoryStates.Of(kafka)
 	if s.inMemory.scalingTracker == nil {
 		s.inMemory.scalingTracker = moves.NewRun(moves.Scaling, r.env.Clock)
-		s.inMemory.requestTracker = moves.NewRun(moves.Request, r.env.Clock)
+		s.inMemory.requestTracker = moves.NewRun(moves.RequestedRebalance, r.env.Clock)
 	}
 	return s, nil
 }
@@ -118,12 +118,12 @@ func (s *reconciliation) readOfferedRebalance(ctx context.Context) error {
 	if !s.isEnabled() || s.annotations.Request != "" || !s.kafka.KeepsBalanced() && s.Stored.Request.Text == "" {
 		return nil
 	}
-	data, _, err := s.store.Read(ctx, records.OfLeaders(s.kafka))
+	data, _, err := s.store.Read(ctx, records.LeadersConfigMap(s.kafka))
 	if err != nil && !errors.Is(err, records.ErrNameTaken) {
 		return err
 	}
 	leaders, _ := leadership.ParseRecord(data) // the leader balancing reconciler reports a parse error
-	s.annotations.Request = leaders.Request()
+	s.annotations.Request = leaders.OfferedRequest()
 	s.annotations.Operation = placement.Operation{Mode: placement.Full}
 	return nil
 }
@@ -138,14 +138,14 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 		// a broker that began to leave after the scale-up was planned. Such a broker is still in running.Among, the brokers
 		// that the plan uses.
 		running := s.Stored.Operation
-		s.Pools.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Both(s.Pools.Leaving, running.Among)) == 0
+		s.BrokerChanges.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Intersection(s.BrokerChanges.Leaving, running.EligibleBrokers)) == 0
 		s.Next = inMemory.cachedStep
-		if !reflect.DeepEqual(inMemory.cachedStepPools, s.Pools) || s.env.Clock.Since(inMemory.cachedStepAt) >= pollInterval {
+		if !reflect.DeepEqual(inMemory.cachedStepPools, s.BrokerChanges) || s.env.Clock.Since(inMemory.cachedStepAt) >= pollInterval {
 			s.Next = s.nextStep(ctx)
 		}
-	case s.IsFree():
-		removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.Pools.Leaving}
-		s.Pools.Drained = len(removal.Brokers) > 0 && s.env.Checker(s.policy)(ctx, goalOf(removal)).Answer == goal.Met
+	case s.CanStartOperation():
+		removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.BrokerChanges.Leaving}
+		s.BrokerChanges.Drained = len(removal.Brokers) > 0 && s.env.Checker(s.policy)(ctx, goalOf(removal)).Answer == goal.Met
 		s.Next = s.nextStep(ctx)
 		if inMemory.lastAccess.err != nil {
 			s.CannotConnect = s.describeAccessFailure()
@@ -160,21 +160,21 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 // if there are such brokers, if no list of known brokers is stored yet, or if it is time to check that Sluice has access.
 func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
 	inMemory := s.inMemory
-	inMemory.cachedStepPools = s.Pools
+	inMemory.cachedStepPools = s.BrokerChanges
 	inMemory.cachedStepAt = s.env.Clock.Now()
 	var cluster observed.Cluster
-	if !s.Pools.Done() || s.Stored.Known == nil || s.isAccessCheckDue() {
+	if !s.BrokerChanges.Done() || s.Stored.KnownBrokers == nil || s.isAccessCheckDue() {
 		cluster = s.observeCluster(ctx)
 	}
-	if registration, isKnown := cluster.Registration.Get(); isKnown && s.Stored.Known == nil && !s.Pools.IsOff(apiv1.ModeAddBrokers) {
+	if registration, isKnown := cluster.Registration.Get(); isKnown && s.Stored.KnownBrokers == nil && !s.BrokerChanges.IsModeOff(apiv1.ModeAddBrokers) {
 		// Sluice sees this cluster for the first time. One kubectl apply may have both added sluice.dev/rebalance and scaled a
 		// pool up, so the brokers that have not registered with Kafka yet count as new.
-		s.Pools.Gained = slices.DeleteFunc(slices.Clone(s.Pools.Staying), func(id int32) bool {
+		s.BrokerChanges.AwaitingReplicas = slices.DeleteFunc(slices.Clone(s.BrokerChanges.Staying), func(id int32) bool {
 			_, isRegistered := registration.Broker(id)
 			return isRegistered
 		})
 	}
-	inMemory.cachedStep, inMemory.brokerWaits = s.Pools.Next(cluster, inMemory.brokerWaits)
+	inMemory.cachedStep, inMemory.brokerWaits = s.BrokerChanges.Next(cluster, inMemory.brokerWaits)
 	return inMemory.cachedStep
 }
 
@@ -199,7 +199,7 @@ func (s *reconciliation) observeCluster(ctx context.Context) observed.Cluster {
 	}
 	s.recordAccess(checkAuthorization(ctx, kafka, registration))
 	cluster.Features = observed.From(kafka.Features(ctx))
-	for _, id := range s.Pools.Gained {
+	for _, id := range s.BrokerChanges.AwaitingReplicas {
 		if b, registered := registration.Broker(id); registered && !b.Fenced {
 			cluster.LogDirs[id] = observed.From(kafka.Replicas(ctx, id))
 			cluster.Configs[id] = observed.From(kafka.BrokerConfig(ctx, id))

@@ -35,12 +35,12 @@ func (s *reconciliation) makePlan(ctx context.Context, kind moves.Mover, op plac
 
 // isTemporary reports whether an error of makePlan only means that planning has to be tried again later.
 func isTemporary(err error) bool {
-	return errors.Is(err, moves.ErrBusy) || errors.Is(err, moves.ErrUnanswered) || errors.Is(err, sampler.ErrSampling)
+	return errors.Is(err, moves.ErrBusy) || errors.Is(err, moves.ErrAwaitingReplicaSizes) || errors.Is(err, sampler.ErrAwaitingSamples)
 }
 
 // trackerOf returns the moves.Run that tracks the plans and attempts of an operation.
 func (s *reconciliation) trackerOf(kind moves.Mover) *moves.Run {
-	if kind == moves.Request {
+	if kind == moves.RequestedRebalance {
 		return s.inMemory.requestTracker
 	}
 	return s.inMemory.scalingTracker
@@ -49,12 +49,12 @@ func (s *reconciliation) trackerOf(kind moves.Mover) *moves.Run {
 // advanceExecutor has the executor advance the stored plan once, or wind it down if stop is set.
 func (s *reconciliation) advanceExecutor(ctx context.Context, kind moves.Mover, stop bool) moves.Result {
 	job := driver.Job{Cluster: s.cluster(), Holder: s.lockHolder(kind), Load: func(ctx context.Context) (*proposal.Proposal, error) {
-		return s.store.LoadPlan(ctx, s.stateConfigMap(), s.Stored.Plan)
+		return s.store.LoadPlan(ctx, s.stateConfigMap(), s.Stored.PlanLocation)
 	}}
-	result := s.trackerOf(kind).Move(ctx, s.executions.Builtin(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
+	result := s.trackerOf(kind).Move(ctx, s.executions.BuiltinEngine(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
 	if result.Err == nil {
 		s.recordAccess(nil)
-		s.inMemory.reportedEvents.End(driver.ReasonRecordUnreadable)
+		s.inMemory.reportedEvents.Forget(driver.ReasonRecordUnreadable)
 		s.env.Metrics.Progress(s.kafka.Namespace, metricsName(s.key()), result.Progress)
 	}
 	return result
@@ -72,15 +72,15 @@ func (s *reconciliation) continuePlan(
 		return pollInterval, s.writeMessage(ctx, result.Err.Error(), nil)
 	case result.State == moves.Blocked:
 		return s.reportBlocked(ctx, result.Err)
-	case result.State == moves.Lost:
+	case result.State == moves.PlanLost:
 		message := "the moves are planned again, because " + result.Err.Error()
 		s.endPlan(message, result)
 		if s.Request.HasPlan() {
-			s.Request = s.Request.Pending(message)
+			s.Request = s.Request.AsPending(message)
 		}
 		return driver.Immediately, s.writeNonMovingState(ctx, strimziscaling.Waiting, message)
 	case result.State == moves.Moving, result.State == moves.Stopping:
-		return result.Again, s.reportProgress(ctx, result.Progress, stopReason)
+		return result.NextCallDelay, s.reportProgress(ctx, result.Progress, stopReason)
 	default:
 		return onPlanEnd(result)
 	}
@@ -90,7 +90,7 @@ func (s *reconciliation) reportProgress(ctx context.Context, p executor.Progress
 	if s.env.Clock.Since(s.inMemory.recordWrittenAt) < driver.ProgressInterval {
 		return nil
 	}
-	report, data := kafkarebalance.Moving(p)
+	report, data := kafkarebalance.ProgressReport(p)
 	if stopReason != "" {
 		report.Message = "stopping: " + stopReason + "; " + report.Message
 	}
@@ -99,7 +99,7 @@ func (s *reconciliation) reportProgress(ctx context.Context, p executor.Progress
 
 func (s *reconciliation) reportBlocked(ctx context.Context, err error) (time.Duration, error) {
 	if errors.Is(err, moves.ErrBusy) {
-		return driver.BusyRetry, s.writeMessage(ctx, err.Error(), nil)
+		return driver.WaitPollInterval, s.writeMessage(ctx, err.Error(), nil)
 	}
 	message := s.explainError(err)
 	s.observeCluster(ctx)
@@ -127,7 +127,7 @@ func (s *reconciliation) endExecution() {
 
 // describeProgress says how far a plan has come, or why it has failed.
 func describeProgress(result moves.Result) string {
-	report, _ := kafkarebalance.Ended(result.Progress, apiv1.RebalanceStopped)
+	report, _ := kafkarebalance.FinalReport(result.Progress, apiv1.RebalanceStopped)
 	return report.Message
 }
 
@@ -135,7 +135,7 @@ func describeProgress(result moves.Result) string {
 func (s *reconciliation) stopUnrecordedPlan(ctx context.Context) (time.Duration, error) {
 	result := s.advanceExecutor(ctx, moves.Scaling, true)
 	if result.State == moves.Stopping || result.State == moves.Blocked {
-		return result.Again, result.Err
+		return result.NextCallDelay, result.Err
 	}
 	s.endPlan("Stopping the reassignments after Sluice's state ConfigMap was deleted", result)
 	return driver.Immediately, nil

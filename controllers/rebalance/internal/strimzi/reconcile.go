@@ -53,7 +53,7 @@ type inMemoryState struct {
 	cachedStepPools autorebalance.Scaling
 	cachedStepAt    time.Time
 	// brokerWaits remembers since when nextStep has been waiting for brokers.
-	brokerWaits autorebalance.Waiting
+	brokerWaits autorebalance.WaitStartTimes
 
 	// lastAccess is the result of the last attempt to connect to the Kafka cluster.
 	lastAccess accessResult
@@ -111,17 +111,17 @@ func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
 // resetOutdatedRetriesAndEvents resets retry limits once the operation that they counted is over. It also forgets the Events
 // of problems that have ended, so that a problem is reported again if it returns.
 func (s *reconciliation) resetOutdatedRetriesAndEvents() {
-	if !s.Pools.AwaitsUser() {
-		s.inMemory.reportedEvents.End(driver.ReasonScaleDownHeld)
+	if !s.BrokerChanges.AwaitsManualDrain() {
+		s.inMemory.reportedEvents.Forget(driver.ReasonScaleDownHeld)
 	}
 	// A requested rebalance starts over if brokers are being added or removed, or if the user has changed the request.
-	if !s.Pools.Settled() || s.Request.Text != s.Stored.Request.Text {
+	if !s.BrokerChanges.Settled() || s.Request.Text != s.Stored.Request.Text {
 		s.inMemory.requestTracker.Restart()
 	}
-	if s.IsFree() && s.CannotConnect == "" && s.Next.Mode == "" {
+	if s.CanStartOperation() && s.CannotConnect == "" && s.Next.Mode == "" {
 		s.inMemory.scalingTracker.Restart()
 		if s.Request.State != apiv1.RebalancePendingProposal {
-			s.inMemory.reportedEvents.End(driver.ReasonRebalanceFailed)
+			s.inMemory.reportedEvents.Forget(driver.ReasonRebalanceFailed)
 		}
 	}
 }
@@ -134,16 +134,16 @@ func (s *reconciliation) applyDecision(ctx context.Context, d strimziscaling.Dec
 	switch d.Action {
 	case strimziscaling.PlanScaling:
 		return s.planScaling(ctx, s.Next.Operation)
-	case strimziscaling.MoveScaling:
+	case strimziscaling.ExecuteScaling:
 		return s.executeScaling(ctx, d.Stop)
 	case strimziscaling.VerifyScaling:
 		return s.verifyScaling(ctx, s.Stored.Operation)
-	case strimziscaling.ProposeRequest:
+	case strimziscaling.PlanRequest:
 		return s.planRequest(ctx)
 	case strimziscaling.StartRequest:
-		s.Request = s.Request.Started()
+		s.Request = s.Request.AsStarted()
 		return driver.Immediately, s.writeRequest(ctx, driver.ReasonRebalanceStarted)
-	case strimziscaling.MoveRequest:
+	case strimziscaling.ExecuteRequest:
 		return s.executeRequest(ctx, d.Stop)
 	case strimziscaling.StopUnrecorded:
 		return s.stopUnrecordedPlan(ctx)
@@ -159,8 +159,8 @@ func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decisi
 	switch {
 	case d.State == strimziscaling.CannotConnect:
 		requeueAfter = s.reportNoAccess()
-	case s.Next.Waits != "" && !s.Next.Overdue: // the scaling waits for brokers, and that wait has not timed out
-		requeueAfter = driver.BusyRetry
+	case s.Next.WaitReason != "" && !s.Next.WaitIsOverdue: // the scaling waits for brokers, and that wait has not timed out
+		requeueAfter = driver.WaitPollInterval
 	case s.RecentFailure != "":
 		requeueAfter = min(requeueAfter, max(s.inMemory.scalingTracker.RetryIn(), driver.Immediately))
 	}

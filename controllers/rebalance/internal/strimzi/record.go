@@ -18,7 +18,9 @@ import (
 
 // stateConfigMap identifies the ConfigMap in which this reconciler keeps the state of a Kafka between reconciliations and
 // restarts.
-func (s *reconciliation) stateConfigMap() records.Record { return records.OfScaling(s.kafka) }
+func (s *reconciliation) stateConfigMap() records.ConfigMapRef {
+	return records.StrimziStateConfigMap(s.kafka)
+}
 
 func (s *reconciliation) writeRecord(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
 	if next.State != s.Stored.State {
@@ -44,15 +46,15 @@ func (s *reconciliation) writeNonMovingState(ctx context.Context, state, message
 }
 
 func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, state, reason, message string) error {
-	next := strimziscaling.Record{State: state, Reason: reason, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
+	next := strimziscaling.Record{State: state, Reason: reason, Message: message, KnownBrokers: s.knownBrokers(), PlanLocation: s.Stored.PlanLocation, Request: s.Request}
 	if !s.Request.HasPlan() {
 		// Point past the stored plan, to the ConfigMaps that the next plan will use. prunePlans deletes all earlier ones.
-		next.Plan = next.Plan.Next()
+		next.PlanLocation = next.PlanLocation.Next()
 	}
 	if err := s.writeRecord(ctx, next, nil); err != nil {
 		return err
 	}
-	s.prunePlans(ctx, next.Plan)
+	s.prunePlans(ctx, next.PlanLocation)
 	return nil
 }
 
@@ -81,18 +83,18 @@ func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) 
 //   - If the mode remove-brokers is off, brokers that are being removed stay known. Sluice has not emptied them, so it should
 //     not fill them either if the removal is canceled.
 func (s *reconciliation) knownBrokers() []int32 {
-	if s.Stored.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.Pools.Staying)+len(s.Pools.Leaving) == 0) {
+	if s.Stored.KnownBrokers == nil && (s.kafka.Status.ClusterID == "" || len(s.BrokerChanges.Staying)+len(s.BrokerChanges.Leaving) == 0) {
 		return nil // no list yet: the pools of a new cluster get their node IDs one after the other
 	}
-	known := brokerids.Without(s.Pools.Staying, s.Pools.Gained)
-	if s.Pools.IsOff(apiv1.ModeRemoveBrokers) {
-		known = brokerids.Union(known, s.Pools.Leaving)
+	known := brokerids.Without(s.BrokerChanges.Staying, s.BrokerChanges.AwaitingReplicas)
+	if s.BrokerChanges.IsModeOff(apiv1.ModeRemoveBrokers) {
+		known = brokerids.Union(known, s.BrokerChanges.Leaving)
 	}
 	return append([]int32{}, known...)
 }
 
 // prunePlans deletes the plans before the current one. If that fails, the next call of writeNonMovingState tries again.
-func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.Plan) {
+func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.PlanLocation) {
 	if err := s.store.PrunePlans(ctx, s.stateConfigMap(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}

@@ -36,7 +36,7 @@ func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error)
 			return pollInterval, s.writeRequest(ctx, driver.ReasonInvalidResource)
 		}
 	}
-	p, err := s.makePlan(ctx, moves.Request, s.annotations.Operation)
+	p, err := s.makePlan(ctx, moves.RequestedRebalance, s.annotations.Operation)
 	switch {
 	case errors.Is(err, moves.ErrInvalid):
 		s.Request = s.Request.Refused(err.Error())
@@ -45,7 +45,7 @@ func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error)
 		s.Request = s.Request.Refused(err.Error())
 		return pollInterval, s.writeRequest(ctx, driver.ReasonRebalanceIncomplete)
 	case isTemporary(err):
-		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
+		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
 	case err != nil:
 		return pollInterval, s.writeFailure(ctx, s.Request.String()+": "+s.explainError(err))
 	}
@@ -63,42 +63,42 @@ func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error)
 // publishProposal stores a proposal, and only then writes the state ConfigMap that refers to it and tells the user how to
 // approve it.
 func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
-	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.inMemory.requestTracker.IsReplanning()); err != nil {
+	if s.Request, err = s.Request.WithProposal(p, s.annotations.Throttle, verdict, s.inMemory.requestTracker.IsReplanning()); err != nil {
 		return err
 	}
 	if s.Request.HasPlan() {
-		if s.Stored.Plan, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.Plan, p); err != nil {
+		if s.Stored.PlanLocation, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.PlanLocation, p); err != nil {
 			return err
 		}
-		s.Request.ID = s.Stored.Plan.ID()
-		s.Request.Among = s.Pools.Staying
+		s.Request.ID = s.Stored.PlanLocation.ID()
+		s.Request.PlannedForBrokers = s.BrokerChanges.Staying
 		s.Request.Message += "; to start: " +
 			words.Kubectl("annotate", "kafka", []string{s.kafka.Name}, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove+"="+s.Request.ID, "--overwrite")
 	}
-	return s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State))
+	return s.writeRequest(ctx, driver.EventReasonForState(s.Request.State))
 }
 
 // executeRequest continues to execute the approved proposal, or stops it if stopReason is not empty. A request that was stopped
 // by a pause keeps its proposal, and resumes with it.
 func (s *reconciliation) executeRequest(ctx context.Context, stopReason string) (time.Duration, error) {
 	subject := s.Stored.Request.String()
-	return s.continuePlan(ctx, moves.Request, stopReason, func(result moves.Result) (time.Duration, error) {
+	return s.continuePlan(ctx, moves.RequestedRebalance, stopReason, func(result moves.Result) (time.Duration, error) {
 		if stopReason != "" {
 			s.endPlan(subject, result)
 			return s.writeStopped(ctx, subject, stopReason+"; "+describeProgress(result))
 		}
-		if result.State == moves.Moved {
-			plan := s.executions.Of(s.lockHolder(moves.Request).Name).Plan
+		if result.State == moves.MovesEnded {
+			plan := s.executions.Of(s.lockHolder(moves.RequestedRebalance).Name).Plan
 			result = s.inMemory.requestTracker.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
 		}
 		if result.State == moves.Verifying {
 			return driver.VerifyInterval, s.writeMessage(ctx, kafkarebalance.VerifyingMessage(result.Verdict), nil)
 		}
-		s.Request = s.Request.Ended(result)
-		if err := s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State)); err != nil {
+		s.Request = s.Request.AsEnded(result)
+		if err := s.writeRequest(ctx, driver.EventReasonForState(s.Request.State)); err != nil {
 			return 0, err
 		}
 		s.endPlan(subject, result)
-		return max(result.Again, driver.ShortPause), nil
+		return max(result.NextCallDelay, driver.ShortPause), nil
 	})
 }

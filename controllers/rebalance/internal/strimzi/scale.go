@@ -36,17 +36,17 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 	}
 	switch {
 	case isTemporary(err):
-		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
+		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.failScaling(ctx, op, s.explainError(err))
 	// The plan is empty because a new broker cannot take replicas, for example because it is down. That is no success.
-	case len(p.Steps) == 0 && strimziscaling.FillsClosedBroker(p):
+	case len(p.Steps) == 0 && strimziscaling.TargetsUnavailableBroker(p):
 		return s.failScaling(ctx, op, strings.Join(s.inMemory.obstacles, "; "))
 	case len(p.Steps) == 0:
 		return s.verifyScaling(ctx, op)
 	}
-	next := strimziscaling.Record{State: strimziscaling.StateOf(op.Mode), Operation: op, Known: s.knownBrokers(), Request: s.Request}
-	if next.Plan, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.Plan, p); err != nil {
+	next := strimziscaling.Record{State: strimziscaling.StateOf(op.Mode), Operation: op, KnownBrokers: s.knownBrokers(), Request: s.Request}
+	if next.PlanLocation, err = s.store.SavePlan(ctx, s.stateConfigMap(), s.Stored.PlanLocation, p); err != nil {
 		return 0, err
 	}
 	next.Message = kafkarebalance.Announcement(p, s.kafka.MeasuresTraffic())
@@ -54,7 +54,7 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 		return 0, err
 	}
 	s.event(driver.ReasonRebalanceStarted, op.String()+": "+next.Message)
-	s.prunePlans(ctx, next.Plan)
+	s.prunePlans(ctx, next.PlanLocation)
 	return driver.Immediately, nil
 }
 
@@ -67,9 +67,9 @@ func (s *reconciliation) executeScaling(ctx context.Context, stopReason string) 
 		case result.Progress.State == executor.Failed:
 			return s.failScaling(ctx, op, describeProgress(result))
 		case op.Mode == "": // somebody has removed the operation from the state ConfigMap: plan again
-		case result.State == moves.Moved:
+		case result.State == moves.MovesEnded:
 			return s.verifyScaling(ctx, op)
-		case result.EndedBeforeStop(), result.State == moves.Stopped && s.Pools.HasRemoved(op):
+		case result.EndedBeforeStop(), result.State == moves.Stopped && s.BrokerChanges.HasRemoved(op):
 			// The stop came too late to matter, so check whether the goal is met instead of reporting a stop. Strimzi removes
 			// a broker the moment that it is empty, even if the plan still has leaders to change.
 			return driver.Immediately, s.writeVerifying(ctx)
@@ -87,19 +87,19 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 	}
 	next := s.Stored
 	next.Message = next.Operation.String() + ": checking the result"
-	next.Plan = next.Plan.Next() // points past the stored plan, to ConfigMaps that do not exist yet
+	next.PlanLocation = next.PlanLocation.Next() // points past the stored plan, to ConfigMaps that do not exist yet
 	return s.writeRecord(ctx, next, nil)
 }
 
 // verifyScaling reports the result of an operation that has nothing left to move.
 func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
-	if s.Pools.Cancels(op) {
+	if s.BrokerChanges.Cancels(op) {
 		s.inMemory.scalingTracker.Restart()
-		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.Pools))
+		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.BrokerChanges))
 	}
 	switch result := s.inMemory.scalingTracker.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
 	case result.State == moves.Verifying:
-		return result.Again, s.writeVerifying(ctx)
+		return result.NextCallDelay, s.writeVerifying(ctx)
 	case result.State == moves.Succeeded:
 		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
 	case result.State == moves.Incomplete:
@@ -114,16 +114,16 @@ func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Ope
 func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.Operation, warnings []string) error {
 	message := strimziscaling.SuccessMessage(op)
 	if op.Mode == apiv1.ModeAddBrokers {
-		s.Pools.Gained = brokerids.Without(s.Pools.Gained, op.Brokers)
+		s.BrokerChanges.AwaitingReplicas = brokerids.Without(s.BrokerChanges.AwaitingReplicas, op.Brokers)
 	} else {
-		s.Pools.Drained = len(brokerids.Without(s.Pools.Leaving, op.Brokers)) == 0
-		if removed := strimziscaling.RemovedMessage(op, s.Pools, s.observeCluster(ctx)); removed != "" {
+		s.BrokerChanges.Drained = len(brokerids.Without(s.BrokerChanges.Leaving, op.Brokers)) == 0
+		if removed := strimziscaling.RemovedMessage(op, s.BrokerChanges, s.observeCluster(ctx)); removed != "" {
 			message = removed
 			warnings = nil // the warnings would only say that the removed brokers are down
 		}
 	}
 	state := strimziscaling.Waiting
-	if s.Pools.Done() {
+	if s.BrokerChanges.Done() {
 		state = strimziscaling.Idle
 	}
 	if err := s.writeNonMovingState(ctx, state, message); err != nil {
@@ -138,11 +138,11 @@ func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.O
 // If the cluster is temporarily not ready for the operation, as when Strimzi restarts or cordons a new broker, failScaling
 // reports a wait instead of a failure.
 func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
-	if nextOp := s.nextStep(ctx); nextOp.Mode == op.Mode && nextOp.Waits != "" && !nextOp.Overdue {
+	if nextOp := s.nextStep(ctx); nextOp.Mode == op.Mode && nextOp.WaitReason != "" && !nextOp.WaitIsOverdue {
 		if s.Stored.Operation.Mode != "" {
-			return s.writeStopped(ctx, op.String(), nextOp.Waits)
+			return s.writeStopped(ctx, op.String(), nextOp.WaitReason)
 		}
-		return driver.BusyRetry, s.writeNonMovingState(ctx, strimziscaling.Waiting, nextOp.String()+": "+nextOp.Waits)
+		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, nextOp.String()+": "+nextOp.WaitReason)
 	}
 	inMemory := s.inMemory
 	if inMemory.failedOperation != op.String() {

@@ -50,20 +50,20 @@ func Read(ctx context.Context, version string) (Options, error) {
 	return options, nil
 }
 
-// Reading is the result of Kafka's parsing and validation of one config value.
-type Reading struct {
+// ValidationResult is the result of Kafka's parsing and validation of one config value.
+type ValidationResult struct {
 	Scope  string `json:"scope"` // topic or broker
 	Option string `json:"option"`
 	Value  string `json:"value"`
 	// Parsed reports whether the value has the config's type, and Accepted whether it also passes the config's validator.
 	Parsed   bool `json:"parsed"`
 	Accepted bool `json:"accepted"`
-	// Shown is the parsed value, converted back to a string by Kafka.
-	Shown string `json:"shown"`
+	// Formatted is the parsed value, converted back to a string by Kafka.
+	Formatted string `json:"shown"`
 }
 
-// Try passes each of the values to the parser and validator of every config in a Kafka version, and returns the results.
-func Try(ctx context.Context, version string, values []string) ([]Reading, error) {
+// ValidateValues passes each of the values to the parser and validator of every config in a Kafka version, and returns the results.
+func ValidateValues(ctx context.Context, version string, values []string) ([]ValidationResult, error) {
 	input, err := json.Marshal(values)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the values to try: %w", err)
@@ -72,7 +72,7 @@ func Try(ctx context.Context, version string, values []string) ([]Reading, error
 	if err != nil {
 		return nil, err
 	}
-	var readings []Reading
+	var readings []ValidationResult
 	if err := json.Unmarshal(data, &readings); err != nil {
 		return nil, fmt.Errorf("decoding the validation results of kafka %s: %w", version, err)
 	}

@@ -13,16 +13,16 @@ import (
 
 // mergeDefinitions adds the configs of a Kafka version to the definitions from earlier versions. If an identical definition
 // exists already, only the version is added to its list of versions.
-func mergeDefinitions(definitions []configdef.Definition, version string, options []configdef.Option) []configdef.Definition {
+func mergeDefinitions(definitions []configdef.TableEntry, version string, options []configdef.Option) []configdef.TableEntry {
 	for _, o := range options {
-		i := slices.IndexFunc(definitions, func(d configdef.Definition) bool { return reflect.DeepEqual(d.Option, o) })
+		i := slices.IndexFunc(definitions, func(d configdef.TableEntry) bool { return reflect.DeepEqual(d.Option, o) })
 		if i >= 0 {
-			definitions[i].In = append(definitions[i].In, version)
+			definitions[i].KafkaVersions = append(definitions[i].KafkaVersions, version)
 			continue
 		}
-		definitions = append(definitions, configdef.Definition{In: []string{version}, Option: o})
+		definitions = append(definitions, configdef.TableEntry{KafkaVersions: []string{version}, Option: o})
 	}
-	slices.SortStableFunc(definitions, func(a, b configdef.Definition) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(definitions, func(a, b configdef.TableEntry) int { return cmp.Compare(a.Name, b.Name) })
 	return definitions
 }
 
