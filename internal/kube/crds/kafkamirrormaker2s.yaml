@@ -29,8 +29,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: KafkaMirrorMaker2 is a MirrorMaker 2 cluster, which runs in Kafka
-          Connect.
+        description: KafkaMirrorMaker2 is a MirrorMaker 2 cluster that Strimzi runs
+          in Kafka Connect. Sluice treats it like a KafkaConnect.
         properties:
           apiVersion:
             description: |-
@@ -53,35 +53,35 @@ spec:
             description: Spec is the desired state.
             properties:
               authentication:
-                description: Authentication to Kafka. Only the names of Secrets are
-                  read from it.
+                description: Authentication configures how the workers authenticate
+                  to Kafka.
                 x-kubernetes-preserve-unknown-fields: true
               mirrors:
-                description: |-
-                  Mirrors of a MirrorMaker 2. Only aliases and the names of Secrets are read
-                  from them.
+                description: Mirrors list the Kafka clusters that MirrorMaker 2 copies
+                  from.
                 x-kubernetes-preserve-unknown-fields: true
               replicas:
                 description: Replicas is the number of workers.
                 format: int64
                 type: integer
               target:
-                description: |-
-                  Target of a MirrorMaker 2. Only its alias and the names of Secrets are read
-                  from it.
+                description: Target is the Kafka cluster that MirrorMaker 2 copies
+                  to.
                 x-kubernetes-preserve-unknown-fields: true
               template:
-                description: Template customises the generated resources.
+                description: Template customizes the generated resources.
                 properties:
                   buildPod:
-                    description: BuildPod is the pod that builds the Connect image.
+                    description: |-
+                      BuildPod customizes the pod that builds the Connect image. Unlike a worker pod, it cannot have templated volumes, so
+                      it has the reduced type OtherPodTemplate instead of PodTemplate.
                     properties:
                       metadata:
                         description: Metadata of the pod.
                         x-kubernetes-preserve-unknown-fields: true
                       templatedVolumes:
                         description: TemplatedVolumes are not supported here. The
-                          field exists so that they can be refused.
+                          field exists so that Sluice can reject them.
                         x-kubernetes-preserve-unknown-fields: true
                       volumes:
                         description: Volumes are additional volumes of the pod.
@@ -89,18 +89,18 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   connectContainer:
-                    description: ConnectContainer is the container of the worker.
+                    description: ConnectContainer customizes the worker's container.
                     properties:
                       env:
-                        description: Env are Kubernetes' EnvVars. They cannot replace
-                          those that Sluice sets.
+                        description: Env lists additional environment variables. They
+                          cannot override the variables that Sluice sets.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                          Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       volumeMounts:
@@ -178,18 +178,19 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   initContainer:
-                    description: InitContainer is the init container named kafka-init.
+                    description: InitContainer customizes the init container named
+                      kafka-init.
                     properties:
                       env:
-                        description: Env are Kubernetes' EnvVars. They cannot replace
-                          those that Sluice sets.
+                        description: Env lists additional environment variables. They
+                          cannot override the variables that Sluice sets.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                          Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       volumeMounts:
@@ -267,34 +268,36 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   pod:
-                    description: Pod template.
+                    description: Pod customizes the worker pods.
                     properties:
                       affinity:
-                        description: Affinity is Kubernetes' Affinity.
+                        description: Affinity of the pod, as in a pod spec.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       dnsConfig:
-                        description: DNSConfig is Kubernetes' PodDNSConfig.
+                        description: DNSConfig of the pod, as in a pod spec.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       dnsPolicy:
                         description: DNSPolicy of the pod.
                         type: string
                       enableServiceLinks:
-                        description: EnableServiceLinks adds variables for the Services
-                          in the namespace.
+                        description: EnableServiceLinks adds environment variables
+                          for the Services in the namespace.
                         type: boolean
                       hostAliases:
-                        description: HostAliases are Kubernetes' HostAliases.
+                        description: HostAliases are entries for /etc/hosts, as in
+                          a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       hostUsers:
-                        description: HostUsers set to false runs the pod in a user
-                          namespace.
+                        description: HostUsers, if false, runs the pod in its own
+                          user namespace.
                         type: boolean
                       imagePullSecrets:
-                        description: ImagePullSecrets are Kubernetes' LocalObjectReferences.
+                        description: ImagePullSecrets name the Secrets for pulling
+                          images, as in a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
@@ -302,13 +305,13 @@ spec:
                         description: Metadata of the pod.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -321,21 +324,22 @@ spec:
                         type: string
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' PodSecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the pod, as in a pod spec. In pods that Sluice creates, unset fields default to the values that the
+                          restricted Pod Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       templatedVolumes:
-                        description: 'TemplatedVolumes differ between pods: {nodeId}
-                          and {nodePodName} are replaced.'
+                        description: |-
+                          TemplatedVolumes are additional volumes that differ between pods. The placeholders {nodeId} and {nodePodName} stand for
+                          each pod's node ID and name.
                         items:
                           description: |-
-                            TemplatedVolume is a volume whose source differs between pods. It has exactly one of
-                            secret, configMap and persistentVolumeClaim.
+                            TemplatedVolume is a volume whose source differs between pods: the placeholders {nodeId} and {nodePodName} are replaced for
+                            each pod. Set exactly one of secret, configMap and persistentVolumeClaim.
                           properties:
                             configMap:
-                              description: ConfigMap to mount; its name and its items'
-                                keys and paths are expanded.
+                              description: ConfigMap to mount. Its name, and the keys
+                                and paths of its items, may contain placeholders.
                               properties:
                                 defaultMode:
                                   description: |-
@@ -411,23 +415,23 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             csi:
-                              description: CSI cannot be templated. The field exists
-                                so that it can be refused.
+                              description: CSI is not supported here. The field exists
+                                so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             emptyDir:
-                              description: EmptyDir cannot be templated. The field
-                                exists so that it can be refused.
+                              description: EmptyDir is not supported here. The field
+                                exists so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             image:
-                              description: Image cannot be templated. The field exists
-                                so that it can be refused.
+                              description: Image is not supported here. The field
+                                exists so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             name:
                               description: Name of the volume, the same in every pod.
                               type: string
                             persistentVolumeClaim:
-                              description: PersistentVolumeClaim to mount; its claimName
-                                is expanded.
+                              description: PersistentVolumeClaim to mount. Its claimName
+                                may contain placeholders.
                               properties:
                                 claimName:
                                   description: |-
@@ -442,8 +446,8 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             secret:
-                              description: Secret to mount; its name and its items'
-                                keys and paths are expanded.
+                              description: Secret to mount. Its name, and the keys
+                                and paths of its items, may contain placeholders.
                               properties:
                                 defaultMode:
                                   description: |-
@@ -519,26 +523,28 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       terminationGracePeriodSeconds:
-                        description: TerminationGracePeriodSeconds is how long a node
-                          may take to stop. The default is 30.
+                        description: TerminationGracePeriodSeconds is how long the
+                          pod may take to stop. The default is 30.
                         format: int64
                         type: integer
                       tmpDirSizeLimit:
-                        description: TmpDirSizeLimit is the size limit of /tmp, as
-                          a Kubernetes quantity.
+                        description: TmpDirSizeLimit is the size limit of /tmp, such
+                          as 100Mi.
                         type: string
                       tolerations:
-                        description: Tolerations are Kubernetes' Tolerations.
+                        description: Tolerations of the pod, as in a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       topologySpreadConstraints:
-                        description: TopologySpreadConstraints are Kubernetes' TopologySpreadConstraints.
+                        description: TopologySpreadConstraints of the pod, as in a
+                          pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       volumes:
-                        description: Volumes are the same in every pod.
+                        description: Volumes are additional volumes that are the same
+                          in every pod.
                         items:
                           description: AdditionalVolume is a volume that is the same
                             in every pod.
@@ -629,8 +635,8 @@ spec:
                               description: Image volume to mount.
                               x-kubernetes-preserve-unknown-fields: true
                             name:
-                              description: Name of the volume, for mounts to refer
-                                to.
+                              description: Name of the volume, which volumeMounts
+                                refer to.
                               type: string
                             persistentVolumeClaim:
                               description: PersistentVolumeClaim to mount.
@@ -728,8 +734,7 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               tls:
-                description: TLS of the connection to Kafka. Only the names of Secrets
-                  are read from it.
+                description: TLS configures the encryption of the connection to Kafka.
                 x-kubernetes-preserve-unknown-fields: true
             type: object
             x-kubernetes-preserve-unknown-fields: true
@@ -739,7 +744,7 @@ spec:
               conditions:
                 description: Conditions of the workers.
                 items:
-                  description: Condition is one of Strimzi's status conditions.
+                  description: Condition is a status condition in Strimzi's format.
                   properties:
                     lastTransitionTime:
                       description: |-
@@ -747,16 +752,16 @@ spec:
                         yyyy-MM-ddTHH:mm:ssZ in UTC.
                       type: string
                     message:
-                      description: Message for users.
+                      description: Message explains the condition to users.
                       type: string
                     reason:
-                      description: Reason is a single word in CamelCase.
+                      description: Reason names the cause, as one word in CamelCase.
                       type: string
                     status:
                       description: Status is True, False or Unknown.
                       type: string
                     type:
-                      description: Type identifies the condition.
+                      description: Type of the condition, such as Ready or Warning.
                       type: string
                   type: object
                   x-kubernetes-preserve-unknown-fields: true

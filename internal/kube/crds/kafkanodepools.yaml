@@ -51,7 +51,8 @@ spec:
     name: v1
     schema:
       openAPIV3Schema:
-        description: KafkaNodePool is a set of identical nodes of a Kafka cluster.
+        description: KafkaNodePool is a set of Kafka nodes (brokers or controllers)
+          with the same configuration.
         properties:
           apiVersion:
             description: |-
@@ -74,28 +75,29 @@ spec:
             description: Spec is the desired state.
             properties:
               jvmOptions:
-                description: JVMOptions of every node. They replace those of the Kafka
-                  completely.
+                description: JVMOptions configure the JVM of each node. If set, they
+                  replace all of the Kafka's spec.kafka.jvmOptions.
                 properties:
                   -XX:
                     description: |-
-                      XX has -XX options; true enables an option, and false disables it. They replace all
-                      defaults of Kafka.
+                      XX maps the names of -XX options to their values. Use true or false to turn a flag on or off. Setting any option drops
+                      all of the default -XX options.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   -Xms:
-                    description: Xms is the initial heap, as Java writes it.
+                    description: Xms is the initial heap size, such as 2g.
                     type: string
                   -Xmx:
-                    description: Xmx is the largest heap, as Java writes it.
+                    description: Xmx is the maximum heap size, such as 2g.
                     type: string
                   gcLoggingEnabled:
-                    description: GCLoggingEnabled enables the log of the garbage collector.
+                    description: GCLoggingEnabled enables garbage collection logging.
                     type: boolean
                   javaSystemProperties:
-                    description: JavaSystemProperties are set with -D.
+                    description: JavaSystemProperties are passed to the JVM as -D
+                      options.
                     items:
-                      description: SystemProperty of a JVM.
+                      description: SystemProperty is a Java system property.
                       properties:
                         name:
                           description: Name of the property.
@@ -113,7 +115,8 @@ spec:
                 format: int64
                 type: integer
               resources:
-                description: Resources of every node, as Kubernetes' ResourceRequirements.
+                description: Resources are the CPU and memory requests and limits
+                  of each node.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               roles:
@@ -122,83 +125,82 @@ spec:
                   type: string
                 type: array
               storage:
-                description: Storage of every node.
+                description: Storage configures the disks of each node.
                 properties:
                   class:
-                    description: Class is the storage class of a persistent claim.
+                    description: Class is the StorageClass of the PVC.
                     type: string
                   deleteClaim:
-                    description: DeleteClaim deletes the claim together with its node.
+                    description: DeleteClaim, if true, deletes the PVC when its Kafka
+                      node is removed.
                     type: boolean
                   id:
-                    description: ID of the volume, unique in its node; required for
-                      jbod.
+                    description: ID of the volume, unique within a node. The volumes
+                      of jbod storage require it.
                     format: int64
                     type: integer
                   kraftMetadata:
-                    description: KraftMetadata set to shared puts the metadata log
-                      on this volume.
+                    description: KraftMetadata, if set to "shared", puts the KRaft
+                      metadata log on this volume.
                     type: string
                   selector:
-                    description: Selector has the labels of the volumes that a persistent
-                      claim can use.
+                    description: Selector lists the labels that a PersistentVolume
+                      needs to be bound to the PVC.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   size:
-                    description: Size of a persistent claim, as a Kubernetes quantity.
+                    description: Size of the PersistentVolumeClaim (PVC), such as
+                      100Gi.
                     type: string
                   sizeLimit:
-                    description: SizeLimit of an ephemeral volume, as a Kubernetes
-                      quantity.
+                    description: SizeLimit of an ephemeral volume, such as 10Gi.
                     type: string
                   type:
-                    description: Type is ephemeral, persistent-claim or, for the whole
-                      storage, jbod.
+                    description: Type is ephemeral, persistent-claim or jbod. An entry
+                      of volumes cannot be jbod.
                     type: string
                   volumeAttributesClass:
-                    description: VolumeAttributesClass of a persistent claim.
+                    description: VolumeAttributesClass of the PVC.
                     type: string
                   volumes:
-                    description: Volumes of storage type jbod.
+                    description: Volumes lists the node's disks if type is jbod.
                     items:
                       description: SingleVolume is one disk of a node.
                       properties:
                         class:
-                          description: Class is the storage class of a persistent
-                            claim.
+                          description: Class is the StorageClass of the PVC.
                           type: string
                         deleteClaim:
-                          description: DeleteClaim deletes the claim together with
-                            its node.
+                          description: DeleteClaim, if true, deletes the PVC when
+                            its Kafka node is removed.
                           type: boolean
                         id:
-                          description: ID of the volume, unique in its node; required
-                            for jbod.
+                          description: ID of the volume, unique within a node. The
+                            volumes of jbod storage require it.
                           format: int64
                           type: integer
                         kraftMetadata:
-                          description: KraftMetadata set to shared puts the metadata
-                            log on this volume.
+                          description: KraftMetadata, if set to "shared", puts the
+                            KRaft metadata log on this volume.
                           type: string
                         selector:
-                          description: Selector has the labels of the volumes that
-                            a persistent claim can use.
+                          description: Selector lists the labels that a PersistentVolume
+                            needs to be bound to the PVC.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                         size:
-                          description: Size of a persistent claim, as a Kubernetes
-                            quantity.
+                          description: Size of the PersistentVolumeClaim (PVC), such
+                            as 100Gi.
                           type: string
                         sizeLimit:
-                          description: SizeLimit of an ephemeral volume, as a Kubernetes
-                            quantity.
+                          description: SizeLimit of an ephemeral volume, such as 10Gi.
                           type: string
                         type:
-                          description: Type is ephemeral, persistent-claim or, for
-                            the whole storage, jbod.
+                          description: Type is ephemeral, persistent-claim or jbod.
+                            An entry of volumes cannot be jbod.
                           type: string
                         volumeAttributesClass:
-                          description: VolumeAttributesClass of a persistent claim.
+                          description: VolumeAttributesClass of the PVC.
                           type: string
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
@@ -206,10 +208,11 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               template:
-                description: Template customises the generated resources.
+                description: Template customizes the generated resources.
                 properties:
                   bootstrapService:
-                    description: BootstrapService connects clients to any broker.
+                    description: BootstrapService customizes the Service that clients
+                      first connect to.
                     properties:
                       ipFamilies:
                         description: IPFamilies are IPv4, IPv6 or both.
@@ -224,13 +227,13 @@ spec:
                         description: Metadata of the object.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -238,7 +241,8 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   brokersService:
-                    description: BrokersService provides the DNS names of the pods.
+                    description: BrokersService customizes the headless Service that
+                      gives pods their DNS names.
                     properties:
                       ipFamilies:
                         description: IPFamilies are IPv4, IPv6 or both.
@@ -253,13 +257,13 @@ spec:
                         description: Metadata of the object.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -267,33 +271,37 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   clusterCaCert:
-                    description: ClusterCACert is the Secret with the CA of the cluster.
+                    description: ClusterCACert customizes the Secret with the cluster
+                      CA certificate.
                     x-kubernetes-preserve-unknown-fields: true
                   clusterRoleBinding:
-                    description: ClusterRoleBinding lets nodes read their rack.
+                    description: ClusterRoleBinding customizes the binding that lets
+                      pods look up their rack.
                     x-kubernetes-preserve-unknown-fields: true
                   externalBootstrapIngress:
-                    description: ExternalBootstrapIngress of external listeners.
+                    description: ExternalBootstrapIngress customizes bootstrap Ingresses.
                     x-kubernetes-preserve-unknown-fields: true
                   externalBootstrapRoute:
-                    description: ExternalBootstrapRoute of external listeners.
+                    description: ExternalBootstrapRoute customizes OpenShift bootstrap
+                      Routes.
                     x-kubernetes-preserve-unknown-fields: true
                   externalBootstrapService:
-                    description: ExternalBootstrapService of external listeners.
+                    description: ExternalBootstrapService customizes external bootstrap
+                      Services.
                     x-kubernetes-preserve-unknown-fields: true
                   initContainer:
-                    description: InitContainer is the init container named kafka-init.
+                    description: InitContainer customizes Strimzi's kafka-init container.
                     properties:
                       env:
-                        description: Env are Kubernetes' EnvVars. They cannot replace
-                          those that Sluice sets.
+                        description: Env lists additional environment variables. They
+                          cannot override the variables that Sluice sets.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                          Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       volumeMounts:
@@ -371,21 +379,21 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   jmxSecret:
-                    description: JMXSecret is the Secret with the JMX credentials.
+                    description: JMXSecret customizes the Secret with the JMX credentials.
                     x-kubernetes-preserve-unknown-fields: true
                   kafkaContainer:
-                    description: KafkaContainer is the container named kafka.
+                    description: KafkaContainer customizes the container named kafka.
                     properties:
                       env:
-                        description: Env are Kubernetes' EnvVars. They cannot replace
-                          those that Sluice sets.
+                        description: Env lists additional environment variables. They
+                          cannot override the variables that Sluice sets.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                          Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       volumeMounts:
@@ -463,28 +471,28 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   perPodIngress:
-                    description: PerPodIngress of external listeners.
+                    description: PerPodIngress customizes each broker's Ingresses.
                     x-kubernetes-preserve-unknown-fields: true
                   perPodRoute:
-                    description: PerPodRoute of external listeners.
+                    description: PerPodRoute customizes each broker's Routes.
                     x-kubernetes-preserve-unknown-fields: true
                   perPodService:
-                    description: PerPodService of external listeners.
+                    description: PerPodService customizes each broker's external Services.
                     x-kubernetes-preserve-unknown-fields: true
                   persistentVolumeClaim:
-                    description: PersistentVolumeClaim of a disk.
+                    description: PersistentVolumeClaim customizes the nodes' PVCs.
                     properties:
                       metadata:
                         description: Metadata of the object.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -492,34 +500,36 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   pod:
-                    description: Pod template.
+                    description: Pod customizes the Kafka pods.
                     properties:
                       affinity:
-                        description: Affinity is Kubernetes' Affinity.
+                        description: Affinity of the pod, as in a pod spec.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       dnsConfig:
-                        description: DNSConfig is Kubernetes' PodDNSConfig.
+                        description: DNSConfig of the pod, as in a pod spec.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       dnsPolicy:
                         description: DNSPolicy of the pod.
                         type: string
                       enableServiceLinks:
-                        description: EnableServiceLinks adds variables for the Services
-                          in the namespace.
+                        description: EnableServiceLinks adds environment variables
+                          for the Services in the namespace.
                         type: boolean
                       hostAliases:
-                        description: HostAliases are Kubernetes' HostAliases.
+                        description: HostAliases are entries for /etc/hosts, as in
+                          a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       hostUsers:
-                        description: HostUsers set to false runs the pod in a user
-                          namespace.
+                        description: HostUsers, if false, runs the pod in its own
+                          user namespace.
                         type: boolean
                       imagePullSecrets:
-                        description: ImagePullSecrets are Kubernetes' LocalObjectReferences.
+                        description: ImagePullSecrets name the Secrets for pulling
+                          images, as in a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
@@ -527,13 +537,13 @@ spec:
                         description: Metadata of the pod.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -546,21 +556,22 @@ spec:
                         type: string
                       securityContext:
                         description: |-
-                          SecurityContext is Kubernetes' PodSecurityContext. In pods that Sluice creates, missing
-                          fields have the values that the restricted Pod Security Standard requires.
+                          SecurityContext of the pod, as in a pod spec. In pods that Sluice creates, unset fields default to the values that the
+                          restricted Pod Security Standard requires.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       templatedVolumes:
-                        description: 'TemplatedVolumes differ between pods: {nodeId}
-                          and {nodePodName} are replaced.'
+                        description: |-
+                          TemplatedVolumes are additional volumes that differ between pods. The placeholders {nodeId} and {nodePodName} stand for
+                          each pod's node ID and name.
                         items:
                           description: |-
-                            TemplatedVolume is a volume whose source differs between pods. It has exactly one of
-                            secret, configMap and persistentVolumeClaim.
+                            TemplatedVolume is a volume whose source differs between pods: the placeholders {nodeId} and {nodePodName} are replaced for
+                            each pod. Set exactly one of secret, configMap and persistentVolumeClaim.
                           properties:
                             configMap:
-                              description: ConfigMap to mount; its name and its items'
-                                keys and paths are expanded.
+                              description: ConfigMap to mount. Its name, and the keys
+                                and paths of its items, may contain placeholders.
                               properties:
                                 defaultMode:
                                   description: |-
@@ -636,23 +647,23 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             csi:
-                              description: CSI cannot be templated. The field exists
-                                so that it can be refused.
+                              description: CSI is not supported here. The field exists
+                                so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             emptyDir:
-                              description: EmptyDir cannot be templated. The field
-                                exists so that it can be refused.
+                              description: EmptyDir is not supported here. The field
+                                exists so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             image:
-                              description: Image cannot be templated. The field exists
-                                so that it can be refused.
+                              description: Image is not supported here. The field
+                                exists so that Sluice can reject it.
                               x-kubernetes-preserve-unknown-fields: true
                             name:
                               description: Name of the volume, the same in every pod.
                               type: string
                             persistentVolumeClaim:
-                              description: PersistentVolumeClaim to mount; its claimName
-                                is expanded.
+                              description: PersistentVolumeClaim to mount. Its claimName
+                                may contain placeholders.
                               properties:
                                 claimName:
                                   description: |-
@@ -667,8 +678,8 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             secret:
-                              description: Secret to mount; its name and its items'
-                                keys and paths are expanded.
+                              description: Secret to mount. Its name, and the keys
+                                and paths of its items, may contain placeholders.
                               properties:
                                 defaultMode:
                                   description: |-
@@ -744,26 +755,28 @@ spec:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       terminationGracePeriodSeconds:
-                        description: TerminationGracePeriodSeconds is how long a node
-                          may take to stop. The default is 30.
+                        description: TerminationGracePeriodSeconds is how long the
+                          pod may take to stop. The default is 30.
                         format: int64
                         type: integer
                       tmpDirSizeLimit:
-                        description: TmpDirSizeLimit is the size limit of /tmp, as
-                          a Kubernetes quantity.
+                        description: TmpDirSizeLimit is the size limit of /tmp, such
+                          as 100Mi.
                         type: string
                       tolerations:
-                        description: Tolerations are Kubernetes' Tolerations.
+                        description: Tolerations of the pod, as in a pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       topologySpreadConstraints:
-                        description: TopologySpreadConstraints are Kubernetes' TopologySpreadConstraints.
+                        description: TopologySpreadConstraints of the pod, as in a
+                          pod spec.
                         items:
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       volumes:
-                        description: Volumes are the same in every pod.
+                        description: Volumes are additional volumes that are the same
+                          in every pod.
                         items:
                           description: AdditionalVolume is a volume that is the same
                             in every pod.
@@ -854,8 +867,8 @@ spec:
                               description: Image volume to mount.
                               x-kubernetes-preserve-unknown-fields: true
                             name:
-                              description: Name of the volume, for mounts to refer
-                                to.
+                              description: Name of the volume, which volumeMounts
+                                refer to.
                               type: string
                             persistentVolumeClaim:
                               description: PersistentVolumeClaim to mount.
@@ -951,7 +964,7 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   podDisruptionBudget:
-                    description: PodDisruptionBudget of all nodes.
+                    description: PodDisruptionBudget customizes the nodes' PDB.
                     properties:
                       maxUnavailable:
                         description: MaxUnavailable is how many pods may be unavailable
@@ -961,13 +974,13 @@ spec:
                         description: Metadata of the object.
                         properties:
                           annotations:
-                            description: Annotations of the object. They cannot replace
-                              generated ones.
+                            description: Annotations to add. They cannot override
+                              the operator's own annotations.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           labels:
-                            description: Labels of the object. They cannot replace
-                              generated ones.
+                            description: Labels to add. They cannot override the operator's
+                              own labels.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -975,10 +988,10 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   podSet:
-                    description: PodSet that holds the pods.
+                    description: PodSet customizes the StrimziPodSet.
                     x-kubernetes-preserve-unknown-fields: true
                   serviceAccount:
-                    description: ServiceAccount of the nodes.
+                    description: ServiceAccount customizes the pods' ServiceAccount.
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
@@ -993,7 +1006,7 @@ spec:
               conditions:
                 description: Conditions of the pool.
                 items:
-                  description: Condition is one of Strimzi's status conditions.
+                  description: Condition is a status condition in Strimzi's format.
                   properties:
                     lastTransitionTime:
                       description: |-
@@ -1001,16 +1014,16 @@ spec:
                         yyyy-MM-ddTHH:mm:ssZ in UTC.
                       type: string
                     message:
-                      description: Message for users.
+                      description: Message explains the condition to users.
                       type: string
                     reason:
-                      description: Reason is a single word in CamelCase.
+                      description: Reason names the cause, as one word in CamelCase.
                       type: string
                     status:
                       description: Status is True, False or Unknown.
                       type: string
                     type:
-                      description: Type identifies the condition.
+                      description: Type of the condition, such as Ready or Warning.
                       type: string
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -1019,7 +1032,7 @@ spec:
                 description: LabelSelector selects the pods of the pool.
                 type: string
               nodeIds:
-                description: NodeIDs in use.
+                description: NodeIDs are the IDs of the pool's Kafka nodes.
                 items:
                   format: int64
                   type: integer

@@ -73,53 +73,53 @@ spec:
             description: Spec is the desired state.
             properties:
               brokers:
-                description: Brokers to fill or to empty.
+                description: Brokers are the IDs of the brokers to fill (mode add-brokers)
+                  or to empty (mode remove-brokers).
                 items:
                   format: int64
                   type: integer
                 type: array
               concurrentIntraBrokerPartitionMovements:
-                description: |-
-                  ConcurrentIntraBrokerPartitionMovements limits the replicas that move between the
-                  disks of a broker at the same time.
+                description: ConcurrentIntraBrokerPartitionMovements limits how many
+                  replicas move between the disks of a broker at a time.
                 format: int64
                 type: integer
               concurrentLeaderMovements:
-                description: ConcurrentLeaderMovements limits the partitions that
-                  change their leader at the same time.
+                description: ConcurrentLeaderMovements limits how many partitions
+                  change their leader at a time.
                 format: int64
                 type: integer
               concurrentPartitionMovementsPerBroker:
-                description: |-
-                  ConcurrentPartitionMovementsPerBroker limits the replicas that are copied to and from
-                  a broker at the same time.
+                description: ConcurrentPartitionMovementsPerBroker limits how many
+                  replicas are copied to and from a broker at a time.
                 format: int64
                 type: integer
               excludedTopics:
-                description: |-
-                  ExcludedTopics is a regular expression; topics whose whole name matches it keep
-                  their replicas.
+                description: ExcludedTopics is a regular expression. The replicas
+                  of topics whose whole name matches it are not moved.
                 type: string
               goals:
-                description: Goals for Cruise Control.
+                description: Goals are the optimization goals of Cruise Control, such
+                  as RackAwareGoal.
                 items:
                   type: string
                 type: array
               mode:
-                description: Mode is full, the default, add-brokers, remove-brokers
+                description: Mode is full (the default), add-brokers, remove-brokers
                   or remove-disks.
                 type: string
               moveReplicasOffVolumes:
-                description: MoveReplicasOffVolumes lists the disks to empty.
+                description: MoveReplicasOffVolumes lists the disks to empty in mode
+                  remove-disks.
                 items:
                   description: BrokerVolumes names disks of one broker.
                   properties:
                     brokerId:
-                      description: BrokerID of the broker.
+                      description: BrokerID is the ID of the broker.
                       format: int64
                       type: integer
                     volumeIds:
-                      description: VolumeIDs of its JBOD volumes.
+                      description: VolumeIDs are the IDs of the broker's JBOD volumes.
                       items:
                         format: int64
                         type: integer
@@ -128,23 +128,24 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                 type: array
               rebalanceDisk:
-                description: RebalanceDisk moves replicas only between the disks of
-                  a broker.
+                description: RebalanceDisk, if true, moves replicas only between the
+                  disks of each broker.
                 type: boolean
               replicaMovementStrategies:
-                description: ReplicaMovementStrategies order the moves of Cruise Control.
+                description: ReplicaMovementStrategies decide the order in which Cruise
+                  Control moves replicas.
                 items:
                   type: string
                 type: array
               replicationThrottle:
                 description: |-
-                  ReplicationThrottle limits the bytes per second that each broker sends and receives
-                  for replicas that move. By default Sluice uses the bandwidth that the cluster can spare.
+                  ReplicationThrottle limits the bytes per second that each broker sends and receives to move replicas. By default,
+                  Sluice's built-in engine adapts the throttle to the cluster's spare bandwidth.
                 format: int64
                 type: integer
               skipHardGoalCheck:
-                description: SkipHardGoalCheck lets Cruise Control ignore some of
-                  its hard goals.
+                description: SkipHardGoalCheck, if true, allows a list of goals that
+                  omits some of Cruise Control's hard goals.
                 type: boolean
             type: object
             x-kubernetes-preserve-unknown-fields: true
@@ -152,9 +153,10 @@ spec:
             description: Status is the observed state.
             properties:
               conditions:
-                description: Conditions have the state of the rebalance.
+                description: Conditions of the rebalance. Its state, such as ProposalReady,
+                  is the type of a condition.
                 items:
-                  description: Condition is one of Strimzi's status conditions.
+                  description: Condition is a status condition in Strimzi's format.
                   properties:
                     lastTransitionTime:
                       description: |-
@@ -162,16 +164,16 @@ spec:
                         yyyy-MM-ddTHH:mm:ssZ in UTC.
                       type: string
                     message:
-                      description: Message for users.
+                      description: Message explains the condition to users.
                       type: string
                     reason:
-                      description: Reason is a single word in CamelCase.
+                      description: Reason names the cause, as one word in CamelCase.
                       type: string
                     status:
                       description: Status is True, False or Unknown.
                       type: string
                     type:
-                      description: Type identifies the condition.
+                      description: Type of the condition, such as Ready or Warning.
                       type: string
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -188,8 +190,8 @@ spec:
                 description: Progress of the rebalance.
                 properties:
                   moved:
-                    description: Moved is the share of the data that was moved, such
-                      as 42%.
+                    description: Moved is the percentage of the data that has been
+                      moved, such as 42%.
                     type: string
                   rate:
                     description: Rate at which data is being moved, such as 95 MB/s.
@@ -199,18 +201,18 @@ spec:
                       the progress.
                     type: string
                   timeLeft:
-                    description: TimeLeft is how long the rest is expected to take,
-                      such as 2h10m.
+                    description: TimeLeft is the estimated remaining time, such as
+                      2h10m.
                     type: string
                   waitingFor:
-                    description: WaitingFor says what keeps partitions from being
-                      moved.
+                    description: WaitingFor says why partitions cannot be moved at
+                      the moment.
                     type: string
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               sessionId:
-                description: SessionID identifies the proposal, or the task of Cruise
-                  Control.
+                description: SessionID identifies the rebalance proposal, or the Cruise
+                  Control task.
                 type: string
             type: object
             x-kubernetes-preserve-unknown-fields: true

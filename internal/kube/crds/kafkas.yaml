@@ -69,8 +69,7 @@ spec:
             description: Spec is the desired state.
             properties:
               clientsCa:
-                description: ClientsCA configures the CA that issues the certificates
-                  of the users.
+                description: ClientsCA configures the CA that issues client certificates.
                 x-kubernetes-preserve-unknown-fields: true
               clusterCa:
                 description: ClusterCA configures the CA that issues the certificates
@@ -80,21 +79,22 @@ spec:
                 description: CruiseControl configures Cruise Control.
                 properties:
                   apiUsers:
-                    description: APIUsers are further users of its REST API.
+                    description: APIUsers are additional users of Cruise Control's
+                      REST API.
                     x-kubernetes-preserve-unknown-fields: true
                   autoRebalance:
-                    description: AutoRebalance lists the rebalances that start when
-                      the cluster is scaled.
+                    description: AutoRebalance lists the rebalances that start automatically,
+                      such as after a scale-up.
                     items:
-                      description: AutoRebalance is a rebalance that starts when the
-                        cluster is scaled.
+                      description: AutoRebalance enables one mode of automatic rebalancing.
                       properties:
                         mode:
-                          description: Mode is add-brokers, remove-brokers or imbalance.
+                          description: Mode is add-brokers (after a scale-up), remove-brokers
+                            (before a scale-down) or imbalance (when load is uneven).
                           type: string
                         template:
-                          description: Template is the KafkaRebalance that its specification
-                            is copied from.
+                          description: Template names a KafkaRebalance whose spec
+                            the automatic rebalance copies.
                           properties:
                             name:
                               description: Name of the KafkaRebalance.
@@ -105,38 +105,40 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     type: array
                   config:
-                    description: Config holds options of Cruise Control.
+                    description: Config holds Cruise Control's configuration properties.
                     x-kubernetes-preserve-unknown-fields: true
                   jvmOptions:
-                    description: JVMOptions of its container.
+                    description: JVMOptions configure Cruise Control's JVM.
                     x-kubernetes-preserve-unknown-fields: true
                   logging:
-                    description: Logging configures its log levels.
+                    description: Logging configures Cruise Control's log levels.
                     x-kubernetes-preserve-unknown-fields: true
                   metricsConfig:
-                    description: MetricsConfig configures its metrics exporter.
+                    description: MetricsConfig configures Cruise Control's metrics
+                      exporter.
                     x-kubernetes-preserve-unknown-fields: true
                   resources:
-                    description: Resources of its container.
+                    description: Resources of the Cruise Control container.
                     x-kubernetes-preserve-unknown-fields: true
                   template:
-                    description: Template customises the generated resources.
+                    description: Template customizes the generated resources.
                     properties:
                       container:
-                        description: Container is that of the Kafka Exporter.
+                        description: Container customizes the Kafka Exporter's container.
                         x-kubernetes-preserve-unknown-fields: true
                       cruiseControlContainer:
-                        description: CruiseControlContainer is that of Cruise Control.
+                        description: CruiseControlContainer customizes Cruise Control's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       pod:
-                        description: Pod template.
+                        description: Pod customizes the component's pod.
                         properties:
                           metadata:
                             description: Metadata of the pod.
                             x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
-                              The field exists so that they can be refused.
+                              The field exists so that Sluice can reject them.
                             x-kubernetes-preserve-unknown-fields: true
                           volumes:
                             description: Volumes are additional volumes of the pod.
@@ -144,10 +146,12 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       topicOperatorContainer:
-                        description: TopicOperatorContainer is that of the topic operator.
+                        description: TopicOperatorContainer customizes the Topic Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       userOperatorContainer:
-                        description: UserOperatorContainer is that of the user operator.
+                        description: UserOperatorContainer customizes the User Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -157,23 +161,24 @@ spec:
                 description: EntityOperator configures Strimzi's topic and user operators.
                 properties:
                   template:
-                    description: Template customises the generated resources.
+                    description: Template customizes the generated resources.
                     properties:
                       container:
-                        description: Container is that of the Kafka Exporter.
+                        description: Container customizes the Kafka Exporter's container.
                         x-kubernetes-preserve-unknown-fields: true
                       cruiseControlContainer:
-                        description: CruiseControlContainer is that of Cruise Control.
+                        description: CruiseControlContainer customizes Cruise Control's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       pod:
-                        description: Pod template.
+                        description: Pod customizes the component's pod.
                         properties:
                           metadata:
                             description: Metadata of the pod.
                             x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
-                              The field exists so that they can be refused.
+                              The field exists so that Sluice can reject them.
                             x-kubernetes-preserve-unknown-fields: true
                           volumes:
                             description: Volumes are additional volumes of the pod.
@@ -181,65 +186,70 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       topicOperatorContainer:
-                        description: TopicOperatorContainer is that of the topic operator.
+                        description: TopicOperatorContainer customizes the Topic Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       userOperatorContainer:
-                        description: UserOperatorContainer is that of the user operator.
+                        description: UserOperatorContainer customizes the User Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   topicOperator:
-                    description: TopicOperator, if set, runs Strimzi's topic operator.
+                    description: TopicOperator, if set, makes Strimzi run its Topic
+                      Operator.
                     x-kubernetes-preserve-unknown-fields: true
                   userOperator:
-                    description: UserOperator, if set, runs Strimzi's user operator.
+                    description: |-
+                      UserOperator, if set, makes Strimzi run its User Operator. In a cluster that Sluice runs, it provides a
+                      certificate and network access for a User Operator that you deploy yourself.
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               kafka:
-                description: Kafka configures the nodes.
+                description: 'Kafka configures the Kafka nodes: the brokers and controllers.'
                 properties:
                   authorization:
-                    description: Authorization of clients.
+                    description: Authorization configures how clients are authorized.
                     x-kubernetes-preserve-unknown-fields: true
                   brokerRackInitImage:
-                    description: BrokerRackInitImage is the image of the container
-                      that reads the rack.
+                    description: BrokerRackInitImage is the image of Strimzi's init
+                      container that looks up the rack.
                     x-kubernetes-preserve-unknown-fields: true
                   config:
-                    description: Config holds broker options.
+                    description: Config holds broker configs, such as min.insync.replicas.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   image:
-                    description: Image of the nodes' containers.
+                    description: Image is the container image of the Kafka nodes.
                     type: string
                   jmxOptions:
                     description: JMXOptions configure the nodes' JMX port.
                     x-kubernetes-preserve-unknown-fields: true
                   jvmOptions:
-                    description: JVMOptions of the nodes. Those of a pool replace
-                      them completely.
+                    description: JVMOptions configure the JVM of the nodes. If a KafkaNodePool
+                      sets jvmOptions, its nodes ignore this field.
                     properties:
                       -XX:
                         description: |-
-                          XX has -XX options; true enables an option, and false disables it. They replace all
-                          defaults of Kafka.
+                          XX maps the names of -XX options to their values. Use true or false to turn a flag on or off. Setting any option drops
+                          all of the default -XX options.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       -Xms:
-                        description: Xms is the initial heap, as Java writes it.
+                        description: Xms is the initial heap size, such as 2g.
                         type: string
                       -Xmx:
-                        description: Xmx is the largest heap, as Java writes it.
+                        description: Xmx is the maximum heap size, such as 2g.
                         type: string
                       gcLoggingEnabled:
-                        description: GCLoggingEnabled enables the log of the garbage
-                          collector.
+                        description: GCLoggingEnabled enables garbage collection logging.
                         type: boolean
                       javaSystemProperties:
-                        description: JavaSystemProperties are set with -D.
+                        description: JavaSystemProperties are passed to the JVM as
+                          -D options.
                         items:
-                          description: SystemProperty of a JVM.
+                          description: SystemProperty is a Java system property.
                           properties:
                             name:
                               description: Name of the property.
@@ -253,30 +263,34 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   listeners:
-                    description: Listeners for clients.
+                    description: Listeners are the endpoints that clients connect
+                      to.
                     items:
-                      description: KafkaListener is a listener for clients.
+                      description: KafkaListener is an endpoint that clients connect
+                        to.
                       properties:
                         authentication:
-                          description: Authentication of clients.
+                          description: Authentication configures how clients authenticate.
                           x-kubernetes-preserve-unknown-fields: true
                         configuration:
                           description: Configuration holds further settings of the
                             listener.
                           x-kubernetes-preserve-unknown-fields: true
                         name:
-                          description: Name of the listener, unique in the cluster.
+                          description: Name of the listener. It must be unique in
+                            the Kafka cluster.
                           type: string
                         networkPolicyPeers:
-                          description: NetworkPolicyPeers are the clients that may
-                            connect.
+                          description: NetworkPolicyPeers are the clients that the
+                            NetworkPolicy lets connect.
                           x-kubernetes-preserve-unknown-fields: true
                         port:
-                          description: Port inside Kubernetes, unique in the cluster.
+                          description: Port of the listener inside Kubernetes. It
+                            must be unique in the Kafka cluster.
                           format: int64
                           type: integer
                         tls:
-                          description: TLS encrypts the listener.
+                          description: TLS, if true, encrypts the listener's connections.
                           type: boolean
                         type:
                           description: Type is internal, cluster-ip, nodeport, loadbalancer,
@@ -292,7 +306,8 @@ spec:
                     description: Logging configures the nodes' log levels.
                     x-kubernetes-preserve-unknown-fields: true
                   metadataVersion:
-                    description: MetadataVersion is the finalized KRaft metadata version.
+                    description: MetadataVersion is the KRaft metadata version (metadata.version)
+                      that the cluster should use.
                     type: string
                   metricsConfig:
                     description: MetricsConfig configures a metrics exporter in the
@@ -302,19 +317,18 @@ spec:
                     description: Quotas configure a quota plugin.
                     x-kubernetes-preserve-unknown-fields: true
                   rack:
-                    description: Rack is where the rack of a node is configured.
+                    description: Rack says how a broker finds its rack (broker.rack).
                     properties:
                       envVarName:
-                        description: |-
-                          EnvVarName is the variable that names the rack, for type
-                          environment-variable.
+                        description: EnvVarName is the environment variable that holds
+                          the rack, if type is environment-variable.
                         x-kubernetes-preserve-unknown-fields: true
                       topologyKey:
-                        description: TopologyKey is the label of the Kubernetes node
-                          that names its rack.
+                        description: TopologyKey is the Kubernetes node label whose
+                          value is the rack, such as topology.kubernetes.io/zone.
                         type: string
                       type:
-                        description: Type is topology-label, the default, or environment-variable.
+                        description: Type is topology-label (the default) or environment-variable.
                         type: string
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -323,11 +337,12 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   template:
                     description: |-
-                      Template customises the generated resources. The template.pod of a pool replaces
-                      this one completely.
+                      Template customizes the generated resources. If a KafkaNodePool sets template.pod, its nodes ignore the template.pod
+                      here.
                     properties:
                       bootstrapService:
-                        description: BootstrapService connects clients to any broker.
+                        description: BootstrapService customizes the Service that
+                          clients first connect to.
                         properties:
                           ipFamilies:
                             description: IPFamilies are IPv4, IPv6 or both.
@@ -342,13 +357,13 @@ spec:
                             description: Metadata of the object.
                             properties:
                               annotations:
-                                description: Annotations of the object. They cannot
-                                  replace generated ones.
+                                description: Annotations to add. They cannot override
+                                  the operator's own annotations.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               labels:
-                                description: Labels of the object. They cannot replace
-                                  generated ones.
+                                description: Labels to add. They cannot override the
+                                  operator's own labels.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -356,8 +371,8 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       brokersService:
-                        description: BrokersService provides the DNS names of the
-                          pods.
+                        description: BrokersService customizes the headless Service
+                          that gives pods their DNS names.
                         properties:
                           ipFamilies:
                             description: IPFamilies are IPv4, IPv6 or both.
@@ -372,13 +387,13 @@ spec:
                             description: Metadata of the object.
                             properties:
                               annotations:
-                                description: Annotations of the object. They cannot
-                                  replace generated ones.
+                                description: Annotations to add. They cannot override
+                                  the operator's own annotations.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               labels:
-                                description: Labels of the object. They cannot replace
-                                  generated ones.
+                                description: Labels to add. They cannot override the
+                                  operator's own labels.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -386,34 +401,39 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       clusterCaCert:
-                        description: ClusterCACert is the Secret with the CA of the
-                          cluster.
+                        description: ClusterCACert customizes the Secret with the
+                          cluster CA certificate.
                         x-kubernetes-preserve-unknown-fields: true
                       clusterRoleBinding:
-                        description: ClusterRoleBinding lets nodes read their rack.
+                        description: ClusterRoleBinding customizes the binding that
+                          lets pods look up their rack.
                         x-kubernetes-preserve-unknown-fields: true
                       externalBootstrapIngress:
-                        description: ExternalBootstrapIngress of external listeners.
+                        description: ExternalBootstrapIngress customizes bootstrap
+                          Ingresses.
                         x-kubernetes-preserve-unknown-fields: true
                       externalBootstrapRoute:
-                        description: ExternalBootstrapRoute of external listeners.
+                        description: ExternalBootstrapRoute customizes OpenShift bootstrap
+                          Routes.
                         x-kubernetes-preserve-unknown-fields: true
                       externalBootstrapService:
-                        description: ExternalBootstrapService of external listeners.
+                        description: ExternalBootstrapService customizes external
+                          bootstrap Services.
                         x-kubernetes-preserve-unknown-fields: true
                       initContainer:
-                        description: InitContainer is the init container named kafka-init.
+                        description: InitContainer customizes Strimzi's kafka-init
+                          container.
                         properties:
                           env:
-                            description: Env are Kubernetes' EnvVars. They cannot
-                              replace those that Sluice sets.
+                            description: Env lists additional environment variables.
+                              They cannot override the variables that Sluice sets.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
                           securityContext:
                             description: |-
-                              SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                              fields have the values that the restricted Pod Security Standard requires.
+                              SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                              Security Standard requires.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           volumeMounts:
@@ -491,21 +511,23 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       jmxSecret:
-                        description: JMXSecret is the Secret with the JMX credentials.
+                        description: JMXSecret customizes the Secret with the JMX
+                          credentials.
                         x-kubernetes-preserve-unknown-fields: true
                       kafkaContainer:
-                        description: KafkaContainer is the container named kafka.
+                        description: KafkaContainer customizes the container named
+                          kafka.
                         properties:
                           env:
-                            description: Env are Kubernetes' EnvVars. They cannot
-                              replace those that Sluice sets.
+                            description: Env lists additional environment variables.
+                              They cannot override the variables that Sluice sets.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
                           securityContext:
                             description: |-
-                              SecurityContext is Kubernetes' SecurityContext. In pods that Sluice creates, missing
-                              fields have the values that the restricted Pod Security Standard requires.
+                              SecurityContext of the container. In pods that Sluice creates, unset fields default to the values that the restricted Pod
+                              Security Standard requires.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           volumeMounts:
@@ -583,28 +605,29 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       perPodIngress:
-                        description: PerPodIngress of external listeners.
+                        description: PerPodIngress customizes each broker's Ingresses.
                         x-kubernetes-preserve-unknown-fields: true
                       perPodRoute:
-                        description: PerPodRoute of external listeners.
+                        description: PerPodRoute customizes each broker's Routes.
                         x-kubernetes-preserve-unknown-fields: true
                       perPodService:
-                        description: PerPodService of external listeners.
+                        description: PerPodService customizes each broker's external
+                          Services.
                         x-kubernetes-preserve-unknown-fields: true
                       persistentVolumeClaim:
-                        description: PersistentVolumeClaim of a disk.
+                        description: PersistentVolumeClaim customizes the nodes' PVCs.
                         properties:
                           metadata:
                             description: Metadata of the object.
                             properties:
                               annotations:
-                                description: Annotations of the object. They cannot
-                                  replace generated ones.
+                                description: Annotations to add. They cannot override
+                                  the operator's own annotations.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               labels:
-                                description: Labels of the object. They cannot replace
-                                  generated ones.
+                                description: Labels to add. They cannot override the
+                                  operator's own labels.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -612,34 +635,36 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       pod:
-                        description: Pod template.
+                        description: Pod customizes the Kafka pods.
                         properties:
                           affinity:
-                            description: Affinity is Kubernetes' Affinity.
+                            description: Affinity of the pod, as in a pod spec.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           dnsConfig:
-                            description: DNSConfig is Kubernetes' PodDNSConfig.
+                            description: DNSConfig of the pod, as in a pod spec.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           dnsPolicy:
                             description: DNSPolicy of the pod.
                             type: string
                           enableServiceLinks:
-                            description: EnableServiceLinks adds variables for the
-                              Services in the namespace.
+                            description: EnableServiceLinks adds environment variables
+                              for the Services in the namespace.
                             type: boolean
                           hostAliases:
-                            description: HostAliases are Kubernetes' HostAliases.
+                            description: HostAliases are entries for /etc/hosts, as
+                              in a pod spec.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
                           hostUsers:
-                            description: HostUsers set to false runs the pod in a
-                              user namespace.
+                            description: HostUsers, if false, runs the pod in its
+                              own user namespace.
                             type: boolean
                           imagePullSecrets:
-                            description: ImagePullSecrets are Kubernetes' LocalObjectReferences.
+                            description: ImagePullSecrets name the Secrets for pulling
+                              images, as in a pod spec.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
@@ -647,13 +672,13 @@ spec:
                             description: Metadata of the pod.
                             properties:
                               annotations:
-                                description: Annotations of the object. They cannot
-                                  replace generated ones.
+                                description: Annotations to add. They cannot override
+                                  the operator's own annotations.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               labels:
-                                description: Labels of the object. They cannot replace
-                                  generated ones.
+                                description: Labels to add. They cannot override the
+                                  operator's own labels.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -666,21 +691,22 @@ spec:
                             type: string
                           securityContext:
                             description: |-
-                              SecurityContext is Kubernetes' PodSecurityContext. In pods that Sluice creates, missing
-                              fields have the values that the restricted Pod Security Standard requires.
+                              SecurityContext of the pod, as in a pod spec. In pods that Sluice creates, unset fields default to the values that the
+                              restricted Pod Security Standard requires.
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
-                            description: 'TemplatedVolumes differ between pods: {nodeId}
-                              and {nodePodName} are replaced.'
+                            description: |-
+                              TemplatedVolumes are additional volumes that differ between pods. The placeholders {nodeId} and {nodePodName} stand for
+                              each pod's node ID and name.
                             items:
                               description: |-
-                                TemplatedVolume is a volume whose source differs between pods. It has exactly one of
-                                secret, configMap and persistentVolumeClaim.
+                                TemplatedVolume is a volume whose source differs between pods: the placeholders {nodeId} and {nodePodName} are replaced for
+                                each pod. Set exactly one of secret, configMap and persistentVolumeClaim.
                               properties:
                                 configMap:
-                                  description: ConfigMap to mount; its name and its
-                                    items' keys and paths are expanded.
+                                  description: ConfigMap to mount. Its name, and the
+                                    keys and paths of its items, may contain placeholders.
                                   properties:
                                     defaultMode:
                                       description: |-
@@ -756,24 +782,24 @@ spec:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
                                 csi:
-                                  description: CSI cannot be templated. The field
-                                    exists so that it can be refused.
+                                  description: CSI is not supported here. The field
+                                    exists so that Sluice can reject it.
                                   x-kubernetes-preserve-unknown-fields: true
                                 emptyDir:
-                                  description: EmptyDir cannot be templated. The field
-                                    exists so that it can be refused.
+                                  description: EmptyDir is not supported here. The
+                                    field exists so that Sluice can reject it.
                                   x-kubernetes-preserve-unknown-fields: true
                                 image:
-                                  description: Image cannot be templated. The field
-                                    exists so that it can be refused.
+                                  description: Image is not supported here. The field
+                                    exists so that Sluice can reject it.
                                   x-kubernetes-preserve-unknown-fields: true
                                 name:
                                   description: Name of the volume, the same in every
                                     pod.
                                   type: string
                                 persistentVolumeClaim:
-                                  description: PersistentVolumeClaim to mount; its
-                                    claimName is expanded.
+                                  description: PersistentVolumeClaim to mount. Its
+                                    claimName may contain placeholders.
                                   properties:
                                     claimName:
                                       description: |-
@@ -788,8 +814,8 @@ spec:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
                                 secret:
-                                  description: Secret to mount; its name and its items'
-                                    keys and paths are expanded.
+                                  description: Secret to mount. Its name, and the
+                                    keys and paths of its items, may contain placeholders.
                                   properties:
                                     defaultMode:
                                       description: |-
@@ -866,26 +892,27 @@ spec:
                             type: array
                           terminationGracePeriodSeconds:
                             description: TerminationGracePeriodSeconds is how long
-                              a node may take to stop. The default is 30.
+                              the pod may take to stop. The default is 30.
                             format: int64
                             type: integer
                           tmpDirSizeLimit:
                             description: TmpDirSizeLimit is the size limit of /tmp,
-                              as a Kubernetes quantity.
+                              such as 100Mi.
                             type: string
                           tolerations:
-                            description: Tolerations are Kubernetes' Tolerations.
+                            description: Tolerations of the pod, as in a pod spec.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
                           topologySpreadConstraints:
-                            description: TopologySpreadConstraints are Kubernetes'
-                              TopologySpreadConstraints.
+                            description: TopologySpreadConstraints of the pod, as
+                              in a pod spec.
                             items:
                               x-kubernetes-preserve-unknown-fields: true
                             type: array
                           volumes:
-                            description: Volumes are the same in every pod.
+                            description: Volumes are additional volumes that are the
+                              same in every pod.
                             items:
                               description: AdditionalVolume is a volume that is the
                                 same in every pod.
@@ -976,8 +1003,8 @@ spec:
                                   description: Image volume to mount.
                                   x-kubernetes-preserve-unknown-fields: true
                                 name:
-                                  description: Name of the volume, for mounts to refer
-                                    to.
+                                  description: Name of the volume, which volumeMounts
+                                    refer to.
                                   type: string
                                 persistentVolumeClaim:
                                   description: PersistentVolumeClaim to mount.
@@ -1073,7 +1100,7 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       podDisruptionBudget:
-                        description: PodDisruptionBudget of all nodes.
+                        description: PodDisruptionBudget customizes the nodes' PDB.
                         properties:
                           maxUnavailable:
                             description: MaxUnavailable is how many pods may be unavailable
@@ -1083,13 +1110,13 @@ spec:
                             description: Metadata of the object.
                             properties:
                               annotations:
-                                description: Annotations of the object. They cannot
-                                  replace generated ones.
+                                description: Annotations to add. They cannot override
+                                  the operator's own annotations.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                               labels:
-                                description: Labels of the object. They cannot replace
-                                  generated ones.
+                                description: Labels to add. They cannot override the
+                                  operator's own labels.
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -1097,10 +1124,10 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       podSet:
-                        description: PodSet that holds the pods.
+                        description: PodSet customizes the StrimziPodSet.
                         x-kubernetes-preserve-unknown-fields: true
                       serviceAccount:
-                        description: ServiceAccount of the nodes.
+                        description: ServiceAccount customizes the pods' ServiceAccount.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -1117,26 +1144,27 @@ spec:
                 description: KafkaExporter configures the Kafka Exporter.
                 properties:
                   resources:
-                    description: Resources of its container.
+                    description: Resources of the Kafka Exporter container.
                     x-kubernetes-preserve-unknown-fields: true
                   template:
-                    description: Template customises the generated resources.
+                    description: Template customizes the generated resources.
                     properties:
                       container:
-                        description: Container is that of the Kafka Exporter.
+                        description: Container customizes the Kafka Exporter's container.
                         x-kubernetes-preserve-unknown-fields: true
                       cruiseControlContainer:
-                        description: CruiseControlContainer is that of Cruise Control.
+                        description: CruiseControlContainer customizes Cruise Control's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       pod:
-                        description: Pod template.
+                        description: Pod customizes the component's pod.
                         properties:
                           metadata:
                             description: Metadata of the pod.
                             x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
-                              The field exists so that they can be refused.
+                              The field exists so that Sluice can reject them.
                             x-kubernetes-preserve-unknown-fields: true
                           volumes:
                             description: Volumes are additional volumes of the pod.
@@ -1144,18 +1172,20 @@ spec:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       topicOperatorContainer:
-                        description: TopicOperatorContainer is that of the topic operator.
+                        description: TopicOperatorContainer customizes the Topic Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                       userOperatorContainer:
-                        description: UserOperatorContainer is that of the user operator.
+                        description: UserOperatorContainer customizes the User Operator's
+                          container.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               maintenanceTimeWindows:
-                description: MaintenanceTimeWindows are when the auto-rebalance mode
-                  imbalance may start.
+                description: MaintenanceTimeWindows are cron expressions that limit
+                  when an automatic rebalance of mode imbalance may start.
                 x-kubernetes-preserve-unknown-fields: true
             type: object
             x-kubernetes-preserve-unknown-fields: true
@@ -1163,21 +1193,22 @@ spec:
             description: Status is the observed state.
             properties:
               autoRebalance:
-                description: AutoRebalance is the state of the rebalances that start
-                  when the cluster is scaled.
+                description: AutoRebalance is the state of automatic rebalancing.
                 properties:
                   lastTransitionTime:
                     description: LastTransitionTime is when a rebalance last began
                       or ended.
                     type: string
                   modes:
-                    description: Modes that are running or waiting.
+                    description: Modes lists the automatic rebalances that are running
+                      or waiting.
                     items:
-                      description: AutoRebalanceModeStatus has the brokers of one
-                        mode.
+                      description: AutoRebalanceModeStatus is an automatic rebalance
+                        that is running or waiting.
                       properties:
                         brokers:
-                          description: Brokers to fill or to empty.
+                          description: Brokers are the IDs of the brokers to fill
+                            or to empty.
                           items:
                             format: int64
                             type: integer
@@ -1199,7 +1230,7 @@ spec:
               conditions:
                 description: Conditions of the cluster.
                 items:
-                  description: Condition is one of Strimzi's status conditions.
+                  description: Condition is a status condition in Strimzi's format.
                   properties:
                     lastTransitionTime:
                       description: |-
@@ -1207,27 +1238,29 @@ spec:
                         yyyy-MM-ddTHH:mm:ssZ in UTC.
                       type: string
                     message:
-                      description: Message for users.
+                      description: Message explains the condition to users.
                       type: string
                     reason:
-                      description: Reason is a single word in CamelCase.
+                      description: Reason names the cause, as one word in CamelCase.
                       type: string
                     status:
                       description: Status is True, False or Unknown.
                       type: string
                     type:
-                      description: Type identifies the condition.
+                      description: Type of the condition, such as Ready or Warning.
                       type: string
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 type: array
               kafkaMetadataVersion:
-                description: KafkaMetadataVersion is the finalized metadata version.
+                description: KafkaMetadataVersion is the KRaft metadata version in
+                  use.
                 type: string
               kafkaNodePools:
-                description: KafkaNodePools of the cluster.
+                description: KafkaNodePools lists the cluster's node pools.
                 items:
-                  description: UsedNodePool names a KafkaNodePool in the same namespace.
+                  description: UsedNodePool names one of the cluster's KafkaNodePools,
+                    in the same namespace.
                   properties:
                     name:
                       description: Name of the KafkaNodePool.
@@ -1236,10 +1269,10 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                 type: array
               kafkaVersion:
-                description: KafkaVersion is the version in use.
+                description: KafkaVersion is the Kafka version in use.
                 type: string
               listeners:
-                description: Listeners with the addresses for clients.
+                description: Listeners lists the addresses of each listener.
                 items:
                   description: ListenerStatus has the addresses of a listener.
                   properties:
@@ -1262,8 +1295,8 @@ spec:
                       description: BootstrapServers is a comma-separated list of host:port.
                       type: string
                     certificates:
-                      description: Certificates of the CAs that verify the brokers
-                        of a TLS listener, in PEM format.
+                      description: Certificates are the CA certificates, in PEM format,
+                        that clients of a TLS listener must trust.
                       items:
                         type: string
                       type: array

@@ -82,21 +82,22 @@ spec:
             description: Spec is the desired state.
             properties:
               config:
-                description: Config holds topic options.
+                description: Config holds topic configs, such as retention.ms.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               partitions:
-                description: Partitions of the topic. The default is num.partitions
-                  of the broker.
+                description: Partitions is the number of partitions. The default is
+                  the broker config num.partitions.
                 format: int64
                 type: integer
               replicas:
-                description: Replicas of each partition. The default is default.replication.factor
-                  of the broker.
+                description: Replicas is the replication factor. The default is the
+                  broker config default.replication.factor.
                 format: int64
                 type: integer
               topicName:
-                description: TopicName in Kafka. The default is metadata.name.
+                description: TopicName is the name of the topic in Kafka. The default
+                  is metadata.name.
                 type: string
             type: object
             x-kubernetes-preserve-unknown-fields: true
@@ -104,9 +105,10 @@ spec:
             description: Status is the observed state.
             properties:
               conditions:
-                description: 'Conditions of the topic: one main condition, then warnings.'
+                description: Conditions of the topic. The first is its state, such
+                  as Ready. Warnings follow.
                 items:
-                  description: Condition is one of Strimzi's status conditions.
+                  description: Condition is a status condition in Strimzi's format.
                   properties:
                     lastTransitionTime:
                       description: |-
@@ -114,16 +116,16 @@ spec:
                         yyyy-MM-ddTHH:mm:ssZ in UTC.
                       type: string
                     message:
-                      description: Message for users.
+                      description: Message explains the condition to users.
                       type: string
                     reason:
-                      description: Reason is a single word in CamelCase.
+                      description: Reason names the cause, as one word in CamelCase.
                       type: string
                     status:
                       description: Status is True, False or Unknown.
                       type: string
                     type:
-                      description: Type identifies the condition.
+                      description: Type of the condition, such as Ready or Warning.
                       type: string
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
@@ -133,25 +135,26 @@ spec:
                 format: int64
                 type: integer
               partitions:
-                description: Partitions of the topic in Kafka.
+                description: Partitions is the number of partitions in Kafka.
                 format: int64
                 type: integer
               replicas:
-                description: Replicas of each partition in Kafka.
+                description: Replicas is the replication factor in Kafka.
                 format: int64
                 type: integer
               replicasChange:
-                description: ReplicasChange is the progress of a change of the replication
-                  factor.
+                description: ReplicasChange is the progress of a replication factor
+                  change.
                 properties:
                   message:
-                    description: Message is a temporary error.
+                    description: Message explains an error or a delay.
                     type: string
                   sessionId:
-                    description: SessionID identifies the change.
+                    description: SessionID identifies the change once it has started.
                     type: string
                   state:
-                    description: State is pending or ongoing.
+                    description: State is pending until the change starts, and then
+                      ongoing.
                     type: string
                   targetReplicas:
                     description: TargetReplicas is the new replication factor.
@@ -160,11 +163,12 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               topicId:
-                description: TopicID in Kafka. It changes only if the topic is deleted
-                  and created again.
+                description: TopicID is Kafka's ID of the topic. It changes only if
+                  the topic is deleted and created again.
                 type: string
               topicName:
-                description: TopicName in Kafka, once this resource manages the topic.
+                description: TopicName is the name of the topic in Kafka. It is set
+                  once this resource manages the topic.
                 type: string
             type: object
             x-kubernetes-preserve-unknown-fields: true

@@ -3,4 +3,4 @@
 package crds
 
 // revision numbers the CRDs: the higher, the newer.
-const revision = 13 // 77b659f18de292d4
+const revision = 14 // a786cab3238eda09
