@@ -115,7 +115,7 @@ func shrinkCachedObjects() toolscache.TransformFunc {
 	compactor := new(topicplan.CacheTransformer)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {
-			// Compact also drops the last-applied annotation, and lets KafkaTopics with equal annotations share one map. Skip
+			// ReduceMemory also drops the last-applied annotation, and lets KafkaTopics with equal annotations share one map. Skip
 			// dropLastApplied, because it would write to that shared map.
 			compactor.ReduceMemory(t)
 			return t, nil

@@ -90,7 +90,8 @@ func TestClusterCreationWaitsAMinuteIfStrimziIsInstalled(t *testing.T) {
 
 // asStrimzi gives an object of a node the metadata that Strimzi writes.
 func asStrimzi(o client.Object, pool string) {
-	o.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelName: "c-kafka", apiv1.LabelPoolName: pool, apiv1.LabelManagedBy: podsets.ManagedByStrimzi})
+	o.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelName: "c-kafka",
+		apiv1.LabelPoolName: pool, apiv1.LabelManagedBy: podsets.ManagedByStrimzi})
 	o.SetAnnotations(nil)
 	o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool, Name: pool, UID: "the-pool"}})
 }
@@ -139,7 +140,8 @@ func (e *env) wantOwnNodes() {
 		e.t.Errorf("it goes on writing: %v", w)
 	}
 	for name, o := range e.all() {
-		if owners := o.GetOwnerReferences(); len(owners) != 1 || owners[0].Kind != apiv1.KindKafka || o.GetLabels()[apiv1.LabelManagedBy] == podsets.ManagedByStrimzi {
+		if owners := o.GetOwnerReferences(); len(owners) != 1 || owners[0].Kind != apiv1.KindKafka ||
+			o.GetLabels()[apiv1.LabelManagedBy] == podsets.ManagedByStrimzi {
 			e.t.Errorf("%s has the owners %v and the labels %v", name, owners, o.GetLabels())
 		}
 	}

@@ -112,7 +112,8 @@ func TestDiskLimitAnnotationOfTheKafkaAppliesToProposalsAndIsValidated(t *testin
 			if want == apiv1.RebalanceNotReady {
 				return
 			}
-			p, err := records.Store{Live: e.store}.LoadPlan(t.Context(), records.ProgressConfigMap(r), kafkarebalance.ParseSession(r.Status.SessionID).PlanLocation)
+			p, err := records.Store{Live: e.store}.LoadPlan(t.Context(), records.ProgressConfigMap(r),
+				kafkarebalance.ParseSession(r.Status.SessionID).PlanLocation)
 			if err != nil || p.Operation.DiskLimit != 0.99 {
 				t.Errorf("limit %v, %v", p, err)
 			}

@@ -11,12 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// engineCallTimeout limits one call of Engine.RunIteration, which advances the reassignments in progress and may query every broker.
+// engineCallTimeout limits one call of Engine.Turn, which advances the reassignments in progress and may query every broker.
 const engineCallTimeout = 5 * time.Minute
 
 // engineRunner drives the replication factor changes of one Kafka cluster in the background. The changes are made by the
 // cluster's connection.Engine, which reassigns partitions. Reconciling a KafkaTopic only starts a change. engineRunner then
-// calls Engine.RunIteration repeatedly, and each call advances the reassignments. This continues even if the KafkaTopic is deleted.
+// calls Engine.Turn repeatedly, and each call advances the reassignments. This continues even if the KafkaTopic is deleted.
 // While no replicas are being moved, engineRunner waits and makes no calls to Kafka.
 type engineRunner struct {
 	connection *connection.Connection
@@ -59,7 +59,7 @@ func (m *engineRunner) wake() {
 	}
 }
 
-// advanceReassignments calls Engine.RunIteration once. If stop is true, the engine is told to end its reassignments. The results are
+// advanceReassignments calls Engine.Turn once. If stop is true, the engine is told to end its reassignments. The results are
 // the pause before the next call, which is zero if there is nothing to do, and the new count of consecutive failures.
 func (m *engineRunner) advanceReassignments(
 	ctx context.Context, stop bool, failures int,

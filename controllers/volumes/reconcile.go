@@ -55,7 +55,7 @@ func (r *reconciler) Reconcile(ctx context.Context, k clusterKey) (ctrl.Result, 
 	}
 	log.V(1).Info("Decided on the restart of pods", "action", decision.Action, "reason", decision.Reason)
 	var nextWarning time.Duration
-	// Undecided means that the cluster was skipped, for example because it is being deleted. Its warnings are then unknown.
+	// Skipped means that the cluster was skipped, for example because it is being deleted. Its warnings are then unknown.
 	if !decision.Skipped {
 		nextWarning = r.recordEvents(k, observed, decision.Warnings)
 	}

@@ -39,10 +39,10 @@ func HasFault(all []apiv1.Condition) bool {
 	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionStalled })
 }
 
-// ByReason tells warnings apart by their reason. Pass it to Replace for a resource that has at most one warning per reason.
+// ByReason tells warnings apart by their reason. Pass it to SetTransitionTimes for a resource that has at most one warning per reason.
 func ByReason(c apiv1.Condition) string { return c.Reason }
 
-// ByMessage tells warnings apart by their message. Pass it to Replace if several warnings may have the same reason.
+// ByMessage tells warnings apart by their message. Pass it to SetTransitionTimes if several warnings may have the same reason.
 func ByMessage(c apiv1.Condition) string { return c.Message }
 
 // SetTransitionTimes sets LastTransitionTime in next, the conditions that are about to replace the current conditions of a resource, and

@@ -99,7 +99,7 @@ func (b batch[T, A]) sendAndCheck(ctx context.Context, part []T) (map[string]A, 
 	return nil, err
 }
 
-// oneAnswerPerItem returns exactly one answer per item. It drops unrequested answers, and gives unanswered items ErrNotAnswered.
+// oneAnswerPerItem returns exactly one answer per item. It drops unrequested answers, and gives unanswered items ErrUnusableResponse.
 func (b batch[T, A]) oneAnswerPerItem(part []T, answers map[string]A) map[string]A {
 	isUnanswered := func(item T) bool {
 		_, ok := answers[b.name(item)]

@@ -111,7 +111,7 @@ func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 }
 
 // ClusterID reads Kafka's own ID of the cluster with one Metadata request for no topic, which needs no permission (KIP-78;
-// KafkaApis.handleTopicMetadataRequest). ErrNotAnswered means that the brokers report no ID. The request is rare, and is left
+// KafkaApis.handleTopicMetadataRequest). ErrUnusableResponse means that the brokers report no ID. The request is rare, and is left
 // out of the request metrics (Config.Observe), which are meant to measure the work on topics.
 //
 // It fails with ErrForeignAddress if a broker advertises a host that Config.Hosts does not allow.

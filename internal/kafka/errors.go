@@ -55,7 +55,7 @@ var (
 	// ErrPolicyViolation is POLICY_VIOLATION: a policy of the cluster (KIP-108, KIP-133) or one of Kafka's own limits forbids
 	// the change.
 	ErrPolicyViolation = observed.ErrPolicyViolation
-	// ErrThrottled is THROTTLING_QUOTA_EXCEEDED (KIP-599); see Wait for how long.
+	// ErrThrottled is THROTTLING_QUOTA_EXCEEDED (KIP-599); see RetryDelay for how long.
 	ErrThrottled = errors.New("throttled by a quota")
 	// ErrNotController is NOT_CONTROLLER: the request reached a node that is not the active controller, usually during a
 	// controller failover.

@@ -173,7 +173,8 @@ func TestResponseWithTooManyReplicasForAPartitionIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	if _, err := c.DescribeTopics(t.Context(), []string{"orders"}); !errors.Is(err, kafka.ErrUnusableResponse) || !strings.Contains(err.Error(), "100000 replicas") {
+	if _, err := c.DescribeTopics(t.Context(), []string{"orders"}); !errors.Is(err, kafka.ErrUnusableResponse) ||
+		!strings.Contains(err.Error(), "100000 replicas") {
 		t.Errorf("got %v", err)
 	}
 }

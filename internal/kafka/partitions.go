@@ -178,7 +178,7 @@ func (c *Client) allReassignments(ctx context.Context) ([]observed.Partition, er
 
 // mergeReassignments adds the ongoing reassignments to the partitions from a broker's metadata, and sorts the result. The
 // metadata may lack a partition that is being reassigned, for example because its topic is new or was just deleted. Such a
-// partition is added with Unlisted set, so that its brokers are not mistaken for empty.
+// partition is added with MissingFromMetadata set, so that its brokers are not mistaken for empty.
 func mergeReassignments(partitions, reassigning []observed.Partition) []observed.Partition {
 	observed.SortPartitions(partitions)
 	listedCount := len(partitions)

@@ -77,7 +77,8 @@ func TestAlterReplicaLogDirsReturnsAResultForEachReplica(t *testing.T) {
 		t.Fatalf("got %v, %v", got, err)
 	}
 	for p, answer := range got {
-		want, failed := map[string]string{"bad": "LOG_DIR_NOT_FOUND", "hidden": "needs ALTER on the cluster", "silent": kafka.ErrUnusableResponse.Error()}[p.Topic]
+		want, failed := map[string]string{"bad": "LOG_DIR_NOT_FOUND", "hidden": "needs ALTER on the cluster",
+			"silent": kafka.ErrUnusableResponse.Error()}[p.Topic]
 		if failed != (answer != nil) || failed && !strings.Contains(answer.Error(), want) {
 			t.Errorf("%v: %v, want %q", p, answer, want)
 		}

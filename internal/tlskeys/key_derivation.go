@@ -110,7 +110,7 @@ func hashRepeatedly(h hash.Hash, data []byte, times int) []byte {
 	return data
 }
 
-// pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018). Derivation is the algorithm that derives the key. Use is
+// pbkdf2Scheme holds the parameters of PBES2 and PBMAC1 (RFC 8018). Derivation is the algorithm that derives the key. CipherOrHMAC is
 // the algorithm that uses the key: a cipher for PBES2, and an HMAC for PBMAC1.
 type pbkdf2Scheme struct{ Derivation, CipherOrHMAC pkix.AlgorithmIdentifier }
 

@@ -197,17 +197,18 @@ func TestKafkaWithoutBrokersOrControllersIsReported(t *testing.T) {
 		known      rule.Related
 		want       []string
 	}{
-		"controllers without replicas":    {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, noControllers}}, want: []string{"warn join-role-missing spec"}},
-		"controllers that stay":           {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, scaledDown}}},
-		"brokers without replicas":        {known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}, want: []string{"warn join-role-missing spec"}},
-		"which Sluice allows":             {kafka: kafka(runBySluice), known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}},
-		"no pool has arrived yet":         {},
-		"there are both":                  {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, controllers}}},
-		"controllers may follow":          {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}}, want: []string{"warn join-role-missing spec"}},
-		"brokers may follow":              {known: rule.Related{Pools: []apiv1.KafkaNodePool{controllers}}, want: []string{"warn join-role-missing spec"}},
-		"the manifests have no other":     {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true, FromSameManifests: true}, want: []string{"refuse join-role-missing spec"}},
-		"one of the manifests is unclear": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasPoolsOfUnknownContent: true, FromSameManifests: true}},
-		"an update of something else":     {old: kafka(), known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true}},
+		"controllers without replicas": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, noControllers}}, want: []string{"warn join-role-missing spec"}},
+		"controllers that stay":        {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, scaledDown}}},
+		"brokers without replicas":     {known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}, want: []string{"warn join-role-missing spec"}},
+		"which Sluice allows":          {kafka: kafka(runBySluice), known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}},
+		"no pool has arrived yet":      {},
+		"there are both":               {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, controllers}}},
+		"controllers may follow":       {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}}, want: []string{"warn join-role-missing spec"}},
+		"brokers may follow":           {known: rule.Related{Pools: []apiv1.KafkaNodePool{controllers}}, want: []string{"warn join-role-missing spec"}},
+		"the manifests have no other":  {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true, FromSameManifests: true}, want: []string{"refuse join-role-missing spec"}},
+		"one of the manifests is unclear": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers},
+			HasPoolsOfUnknownContent: true, FromSameManifests: true}},
+		"an update of something else": {old: kafka(), known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, HasAllPools: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

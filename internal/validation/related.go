@@ -30,9 +30,10 @@ type Source interface {
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
 	// Cluster returns the node pools and the known state of the Kafka with that name. kafka is that Kafka resource, or nil if
 	// it is unknown. Cluster sets these fields of the result:
-	//   - Pools, HasAllPools and FromSameManifests: the node pools, whether they are complete, and whether they are in the Kafka's manifests.
-	//   - Observed: the state of Kafka that Sluice has published in a ConfigMap.
-	//   - Live: the topics as a running Kafka reports them to `sluice validate --bootstrap-server`.
+	//   - Pools, HasAllPools and FromSameManifests: the node pools, whether they are complete, and whether they are in the Kafka's
+	//     manifests.
+	//   - SluiceClusterFacts: the state of Kafka that Sluice has published in a ConfigMap.
+	//   - LiveTopics: the topics as a running Kafka reports them to `sluice validate --bootstrap-server`.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
 	// Pools returns the node pools of a Kafka, and whether that list is complete. It is cheaper than Cluster.
 	Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error)
@@ -43,7 +44,7 @@ type Source interface {
 	//   - Topics: the KafkaTopics whose topic names equal or collide with this topic's name.
 	//   - External, ReplicasEngine and Alterable: whether Kafka runs outside of Kubernetes, and what Sluice may change there.
 	//   - OldKafka: the previous version of the Kafka resource, if it is changed together with the topic.
-	//   - Live: the topics as a running Kafka reports them.
+	//   - LiveTopics: the topics as a running Kafka reports them.
 	//   - Policies and BudgetUsed: the organization's topic policies, and how much of their partition limits is in use.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.

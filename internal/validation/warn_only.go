@@ -3,7 +3,7 @@ package validation
 import "github.com/sluice-kafka/sluice/internal/validation/rule"
 
 // WarnOnly implements the webhook's warn-only mode. It turns refusals into warnings, and also returns the original refusals in
-// downgraded. A refusal stays a refusal if its rule gives a reason for that in AlwaysEnforced. The new warnings come first in
+// downgraded. A refusal stays a refusal if its rule gives a reason for that in AlwaysEnforcedBecause. The new warnings come first in
 // result, because an admission response shows only the first few warnings.
 func WarnOnly(r rule.Result) (result rule.Result, downgraded []rule.Finding) {
 	for _, f := range r.Refusals {

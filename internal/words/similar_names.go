@@ -63,7 +63,7 @@ func nearestSpellings(input string, names []string) (nearest []string) {
 }
 
 // QuotedWithinOneTypo returns the names that are at most one typo away from input. They are quoted, and the most likely name comes first.
-// QuotedWithinOneTypo is stricter than Nearest, so callers can use it to decide whether input is a typo at all.
+// QuotedWithinOneTypo is stricter than NearestSpelling, so callers can use it to decide whether input is a typo at all.
 func QuotedWithinOneTypo(input string, names []string) []string {
 	var similar []string
 	for _, name := range names {

@@ -53,7 +53,7 @@ func Quote(s string) string {
 	return strconv.Quote(CutMiddle(s, 80))
 }
 
-// Limits for the number of items that List and Named show.
+// Limits for the number of items that List and NounWithNames show.
 const (
 	// DefaultListLimit is the usual limit.
 	DefaultListLimit = 5

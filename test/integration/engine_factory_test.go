@@ -254,7 +254,8 @@ func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 		return constants.ReplaceAllString(run("javap", "-p", "-c", filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".class")), "")
 	}
 	compiled := t.TempDir()
-	run("javac", "--release", "17", "-g:none", "-cp", filepath.Join(libs, "*"), "-d", compiled, filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".java"))
+	run("javac", "--release", "17", "-g:none", "-cp", filepath.Join(libs, "*"), "-d",
+		compiled, filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".java"))
 	if diff := cmp.Diff(code(compiled), code(folder)); diff != "" {
 		t.Errorf("make generate-class was not run after a change (-source +embedded):\n%s", diff)
 	}

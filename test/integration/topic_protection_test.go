@@ -25,7 +25,7 @@ func rulesOf(said []cases.Said) (names []string) {
 	return names
 }
 
-// changesGetTheirVerdicts has the same table as TestValidateWithOldFilesGivesTheExpectedResultForEachChangeCase.
+// changesGetTheirVerdicts has the same table as TestValidateFindsUnsafeEditsByComparingWithThePreviousManifests.
 func changesGetTheirVerdicts(t *testing.T, in *harness.Installation) {
 	all, err := cases.Changes()
 	if err != nil {

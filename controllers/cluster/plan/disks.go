@@ -39,7 +39,8 @@ func (p *Plan) describeOfflineLogDirs(observation observed.Cluster) string {
 		return ""
 	}
 	return fmt.Sprintf("these log directories are offline after a disk error, and so are the replicas in them: %s. The pod's log names the error. "+
-		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.DefaultListLimit), apiv1.AnnotationManualRollingUpdate)
+		"Repair the disk, then annotate the pod with %s: \"true\" to restart it",
+		words.List(offline, words.DefaultListLimit), apiv1.AnnotationManualRollingUpdate)
 }
 
 // formatPVCOfLogDir names the PVC of a log directory in parentheses; empty if the directory has no PVC.

@@ -13,7 +13,7 @@ import (
 // validate checks the Kafka and its pools, and returns a message for each fault. While there are faults, no pod is changed.
 //
 // It applies the rules of the admission webhook again, because the webhook may have been off when the resources were written.
-// Only rules that declare StopsCluster count, so that a rule added in a new release does not halt the reconciliation of an
+// Only rules that declare BlocksPodUpdates count, so that a rule added in a new release does not halt the reconciliation of an
 // existing cluster. It also runs the checks that need all resources together.
 //
 // The resources are validated as if they were being created. The Kafka's status is left out, because the rules that read it are

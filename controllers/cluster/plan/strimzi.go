@@ -103,7 +103,8 @@ func (s *State) describeRemainingStrimziPods() string {
 	if len(s.StrimziPods) == 0 {
 		return ""
 	}
-	return "these pods are Strimzi's, and cannot join the other nodes: " + words.List(s.StrimziPods, words.DefaultListLimit) + ". Delete them, and Sluice creates its own"
+	return "these pods are Strimzi's, and cannot join the other nodes: " + words.List(s.StrimziPods, words.DefaultListLimit) +
+		". Delete them, and Sluice creates its own"
 }
 
 // RemainingEntityOperator returns a warning if Strimzi's entity operator still runs, and "" otherwise.

@@ -54,7 +54,8 @@ func (s *State) describeUnreadableRevisions() string {
 	if len(names) == 0 {
 		return ""
 	}
-	return words.NounWithNames("ControllerRevision", names, words.DefaultListLimit) + " cannot be read (" + s.unreadableRevisions[names[0]].err.Error() + "), " +
+	return words.NounWithNames("ControllerRevision", names, words.DefaultListLimit) + " cannot be read (" +
+		s.unreadableRevisions[names[0]].err.Error() + "), " +
 		"so a pod that goes missing may not be recreated as it was. Sluice keeps what it cannot read: " +
 		"run the version of Sluice that wrote it, or delete it with kubectl"
 }

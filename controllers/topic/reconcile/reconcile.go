@@ -197,7 +197,8 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 				continue
 			}
 			w.failed = true
-			s = topicplan.ReconciledStatus(w.topic, topicplan.StatusInput{PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}, problems, w.desired.Warnings, r.now)
+			s = topicplan.ReconciledStatus(w.topic, topicplan.StatusInput{PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)},
+				problems, w.desired.Warnings, r.now)
 		}
 		w.setStatus(s)
 		w.finish(w.decision.Reason)

@@ -111,7 +111,7 @@ func (a advisor) addCommand(p *Problem) {
 // in p.Remedy instead. The rebalance would refuse if no disk has room, or if a reassignment is in flight.
 //
 // Two kinds of reassignment do not block a rebalance. It cancels reassignments that add a replica to one of removedBrokers, and
-// it ignores reassignments of offline partitions. A partition that is missing from the metadata (Unlisted) does not count as
+// it ignores reassignments of offline partitions. A partition that is missing from the metadata does not count as
 // offline, because its leader is unknown.
 func (a advisor) suggestMove(p *Problem, leadIn string, removedBrokers []int32, commands ...string) {
 	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {

@@ -124,8 +124,8 @@ func (c *Command) planAndExecute(ctx context.Context, file planFile) error {
 		c.Console.Stream.setSuccessOutcome(outcomePlanned)
 		return errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p), checkPlanIsComplete(p))
 	}
-	// p.Replaces lists the reassignments in flight that add replicas to a broker that is being removed. They are canceled before
-	// the plan runs.
+	// p.ReassignmentsToCancel lists the reassignments in flight that add replicas to a broker that is being removed. They are
+	// canceled before the plan runs.
 	if len(p.Steps)+len(p.ReassignmentsToCancel) > 0 || changesDemotionConfig(s, p.Operation) {
 		_ = errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p)) // only warn, and move what can be moved
 		if err := c.confirm(ctx, s, p); err != nil {

@@ -80,7 +80,7 @@ func (c *Command) verifyGoal(ctx context.Context, p *proposal.Proposal) moves.Re
 	check := func(ctx context.Context, _ goal.Goal) goal.Verdict { return goal.Check(ctx, c.Kafka, planGoal) }
 	for {
 		// The first Ctrl-C cancels ctx, which ends only the pause. A running check ends at the second Ctrl-C, which cancels
-		// c.Abandon.
+		// c.ExitNowCtx.
 		result := c.tracker.Verify(c.ExitNowCtx, check, planGoal)
 		if result.State != moves.Verifying || !c.pause(ctx, result.NextCallDelay) {
 			return result

@@ -85,7 +85,8 @@ func (c *Command) askForConfirmation(ctx context.Context, p *proposal.Proposal) 
 	case p.Operation.Mode.OnlyReorders():
 		question = "Change the leadership"
 	case len(p.ReassignmentsToCancel) > 0:
-		question = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.ReassignmentsToCancel), "reassignment"), words.Size(p.Bytes()+p.BytesBetweenLogDirs()))
+		question = fmt.Sprintf("Cancel %s and move %s",
+			words.Count(len(p.ReassignmentsToCancel), "reassignment"), words.Size(p.Bytes()+p.BytesBetweenLogDirs()))
 	// Factors holds the new replication factor of each topic.
 	case len(p.Operation.Factors) > 0:
 		question = "Change the replication factor"
@@ -237,7 +238,7 @@ func (r *execution) reportEnd(result moves.Result) error {
 		// that the user may need to repair the outage.
 		r.say("Stopped: %s", summary)
 		return errOnlyOfflineLeft
-	// Moved only means that the executor has stopped working on the plan. A finished plan was handled above, so here the plan
+	// MovesEnded only means that the executor has stopped working on the plan. A finished plan was handled above, so here the plan
 	// became outdated before its end.
 	case result.State == moves.MovesEnded && r.userPlan != nil: // the plan from --execute became outdated, and is not replaced
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, summary)

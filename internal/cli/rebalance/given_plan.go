@@ -52,7 +52,7 @@ func sameFile(a, b string) bool {
 // proposal consists of the steps of userPlan that are not done yet.
 //
 // Reassignments in flight that add a replica to a broker that is being removed will be canceled first. makeProposal therefore
-// plans as if they were already canceled, and lists them in p.Replaces.
+// plans as if they were already canceled, and lists them in p.ReassignmentsToCancel.
 func makeProposal(s *proposal.Snapshot, opts Options, userPlan *proposal.UserPlan, minISR map[string]int) (p *proposal.Proposal, err error) {
 	if userPlan == nil {
 		if err := checkOperation(s, opts.Operation); err != nil {

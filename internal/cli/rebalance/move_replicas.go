@@ -58,7 +58,7 @@ func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Pro
 type execution struct {
 	*Command
 	planPath string
-	// engine wraps the executor. Each call of engine.Turn observes Kafka once, and starts or cancels the next reassignments.
+	// engine wraps the executor. Each call of engine.RunIteration observes Kafka once, and starts or cancels the next reassignments.
 	engine   moves.Engine
 	settings executor.Settings
 	view     *progressView

@@ -90,7 +90,7 @@ func (c *Command) describeUnmovedOfflinePartitions(ctx context.Context, p *propo
 	partitions, _ := c.Kafka.Partitions(ctx) // after an error, the message just names no partitions
 	for i := range partitions {
 		current := &partitions[i]
-		// An Unlisted partition is missing from the metadata, so it is unknown whether it has a leader.
+		// For a partition that is missing from the metadata, it is unknown whether it has a leader.
 		if target, shouldMove := targets[current.Key()]; shouldMove && current.Leader < 0 && !current.MissingFromMetadata &&
 			(current.Reassigning() || !slices.Equal(current.Replicas, target)) {
 			out = append(out, fmt.Sprintf("%s-%d (on %s)", current.Topic, current.ID,

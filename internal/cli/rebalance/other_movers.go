@@ -84,7 +84,7 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ownSteps []proposal.Step
 	var others []*observed.Partition
 	for i := range partitions {
 		p := &partitions[i]
-		// Skip offline partitions. A partition that is missing from the metadata (Unlisted), for example because ACLs hide its
+		// Skip offline partitions. A partition that is missing from the metadata, for example because ACLs hide its
 		// topic, is not skipped, because its leader is unknown.
 		if !p.Reassigning() || p.Leader < 0 && !p.MissingFromMetadata {
 			continue

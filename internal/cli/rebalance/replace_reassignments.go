@@ -41,21 +41,21 @@ func (c *Command) countCopiesToRemovedBrokers(s *proposal.Snapshot) (n int) {
 	return n
 }
 
-// cancelReplacedReassignments cancels the reassignments in p.Replaces, and removes their throttles. before is the snapshot that
-// plan p was made from. It returns errPlanOutOfDate if the replica assignment afterward differs from what p expects.
+// cancelReplacedReassignments cancels the reassignments in p.ReassignmentsToCancel, and removes their throttles. before is the
+// snapshot that plan p was made from. It returns errPlanOutOfDate if the replica assignment afterward differs from what p expects.
 //
 // The work is done by an executor, the component that normally runs a plan. It adopts the reassignments as if it had started
 // them, and is told to stop at once. This reuses the executor's safety checks, so no replica that is still needed is deleted.
 func (c *Command) cancelReplacedReassignments(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
-	// Turn runs one iteration of the executor, and tracker.Move calls it once. With Stop set, an iteration cancels reassignments
+	// RunIteration runs one iteration of the executor, and tracker.Move calls it once. With Stop set, an iteration cancels reassignments
 	// instead of starting them.
 	engine := moves.Engine{RunIteration: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
 	tracker := moves.NewRun(moves.CLIRebalance, c.Clock)
 	c.say("Canceling %s.", words.Count(len(p.ReassignmentsToCancel), "reassignment"))
 	for {
-		// Brokers that are down and being removed will not return (Lost), so a cancellation does not wait for their replicas to
+		// Brokers that are down and being removed will not return (LostBrokers), so a cancellation does not wait for their replicas to
 		// be in sync. Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels the
-		// context c.Abandon, ends it.
+		// context c.ExitNowCtx, ends it.
 		result := tracker.Move(c.ExitNowCtx, engine, executor.Settings{Stop: true, LostBrokers: before.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)

@@ -66,7 +66,7 @@ func (c *cluster) addScaling(r *ClusterReport) {
 // hasUnhandledScaling reports whether a node pool was scaled after the operator last wrote its record. Work is then pending,
 // although the record says idle or ready.
 //
-// record.Known lists the brokers that already have their share of the replicas. Comparing it with the node pools shows both
+// record.KnownBrokers lists the brokers that already have their share of the replicas. Comparing it with the node pools shows both
 // cases:
 //   - Scale-up: a broker of a node pool is missing from the list.
 //   - Scale-down: a leaving broker is still in the list. The operator removes a leaving broker from the list as soon as it sees
@@ -74,7 +74,7 @@ func (c *cluster) addScaling(r *ClusterReport) {
 func (c *cluster) hasUnhandledScaling(record strimziscaling.Record) bool {
 	pools := c.StrimziScaling(record.KnownBrokers)
 	isIdleOrReady := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
-	// pools.Leaving and pools.Gained are the IDs of removed and of new brokers. IsModeOff tells whether automatic rebalancing is
+	// pools.Leaving and pools.AwaitingReplicas are the IDs of removed and of new brokers. IsModeOff tells whether automatic rebalancing is
 	// turned off for a mode.
 	hasUnhandledScaleDown := !pools.IsModeOff(apiv1.ModeRemoveBrokers) && len(brokerids.Intersection(pools.Leaving, record.KnownBrokers)) > 0
 	return isIdleOrReady && (len(pools.AwaitingReplicas) > 0 || hasUnhandledScaleDown)

@@ -32,7 +32,7 @@ func (c *cluster) report() ClusterReport {
 	c.addPoolsWithoutKafka(&r)
 	c.addDeletions(&r)
 	c.addTopics(&r)
-	// Owner is the operator that moves the replicas, which need not be the operator that runs the pods (runBy). With
+	// RebalanceOwner is the operator that moves the replicas, which need not be the operator that runs the pods (runBy). With
 	// SluiceBesideStrimzi, Strimzi runs the pods, and Sluice moves the replicas.
 	if c.isOperatorDown() && c.Kafka != nil && c.RebalanceOwner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
 		// Kafka finishes the reassignments in flight, but without the operator nothing starts further moves or updates the

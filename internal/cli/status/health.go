@@ -71,7 +71,7 @@ func (c *cluster) whyNotMonitored() string {
 		return "these resources lack the label " + apiv1.LabelCluster
 	case c.Kafka == nil:
 		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
-	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (Owner).
+	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (RebalanceOwner).
 	case c.runBy() != runBySluice && c.RebalanceOwner() != moves.SluiceBesideStrimzi:
 		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use sluice check"
 	case c.isOperatorDown():

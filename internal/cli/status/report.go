@@ -68,8 +68,8 @@ type ClusterReport struct {
 	// RunBy is Strimzi, Sluice or Nobody; empty without a Kafka resource.
 	RunBy string `json:"runBy,omitempty"`
 	Ready bool   `json:"ready"`
-	// KafkaStatusIsStale is true if Sluice should run the Kafka, but its operator is down or its cluster controller is disabled. Ready and the
-	// Kafka's conditions may then be outdated.
+	// KafkaStatusIsStale is true if Sluice should run the Kafka, but its operator is down or its cluster controller is disabled.
+	// Ready and the Kafka's conditions may then be outdated.
 	KafkaStatusIsStale bool `json:"stale,omitempty"`
 	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
@@ -89,7 +89,7 @@ type ClusterReport struct {
 	hasNoKafka bool
 }
 
-// Values of Cluster.RunBy.
+// Values of ClusterReport.RunBy.
 const (
 	runByStrimzi = "Strimzi"
 	runBySluice  = "Sluice"
@@ -125,7 +125,7 @@ type Item struct {
 	Percent     *int      `json:"percent,omitempty"`
 	MinutesLeft *int      `json:"minutesLeft,omitempty"`
 	// Pods are the names of the pods that are down for this reason. It is set only for items about pods that are down, such as
-	// those in Cluster.PodDownCauses.
+	// those in ClusterReport.PodDownCauses.
 	Pods []string `json:"pods,omitempty"`
 	Next []Step   `json:"next,omitempty"`
 

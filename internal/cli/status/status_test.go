@@ -131,7 +131,8 @@ func TestMissingRBACPermissionIsNotReportedAsAClusterProblem(t *testing.T) {
 		r := k.report(t)
 		c := r.Clusters[0]
 		hasFault := len(c.Waiting)+len(c.Warnings) > 0 || len(r.Operators) > 0 && len(r.Operators[0].Problems) > 0
-		if len(r.FailedRequests) != 1 || r.FailedRequests[0].Resource != resource || c.Health.State != want || hasFault || (c.Topics == nil) != (resource == "kafkatopics") {
+		if len(r.FailedRequests) != 1 || r.FailedRequests[0].Resource != resource || c.Health.State != want ||
+			hasFault || (c.Topics == nil) != (resource == "kafkatopics") {
 			t.Errorf("without %s: %+v", resource, r)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Client is the part of the Kafka client that Impatient needs.
+// Client is the part of the Kafka client that SkipUnresponsiveBrokers needs.
 type Client interface {
 	Kafka
 	// ListedPartitions returns the partitions from the metadata alone. Unlike Partitions, it does not list reassignments.

@@ -196,7 +196,8 @@ func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, 
 			"%s. To preview a change of leaders:", intro), true
 	case placement.PromoteBrokers:
 		return newVerdict(DemotedBroker, o.Options.sluiceCommand("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
-			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:", intro, words.Brokers(op.Brokers, words.DefaultListLimit)), true
+			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:",
+			intro, words.Brokers(op.Brokers, words.DefaultListLimit)), true
 	case placement.Full:
 		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--dry-run"),
 			"%s, and a change of leaders is not enough. To preview a rebalance:", intro), true

@@ -12,10 +12,12 @@ import (
 // single value, so its findings also hold for patches and templates.
 func OwnRules() []rule.Description {
 	return []rule.Description{
-		{Name: ruleDuplicateKey, ChecksPartialManifests: rule.IncludingPatches, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
-			"Remove one of the keys, or add the `---` that is missing between two objects. This is a warning."},
-		{Name: ruleKind, ChecksPartialManifests: rule.IncludingPatches, Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
-			"For example, write `KafkaTopic` instead of `KafkaTopics`. A kind or version that may be newer than Sluice only causes a warning."},
+		{Name: ruleDuplicateKey, ChecksPartialManifests: rule.IncludingPatches,
+			Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
+				"Remove one of the keys, or add the `---` that is missing between two objects. This is a warning."},
+		{Name: ruleKind, ChecksPartialManifests: rule.IncludingPatches,
+			Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
+				"For example, write `KafkaTopic` instead of `KafkaTopics`. A kind or version that may be newer than Sluice only causes a warning."},
 		{Name: ruleInvalidMetadata, ChecksPartialManifests: rule.IncludingPatches, Summary: "Kubernetes would reject the resource's name, a label or an annotation. For example, a name cannot " +
 			"contain `_` or uppercase letters. If a topic needs such a name, put it in `spec.topicName`."},
 		{Name: ruleObjectTwice, Summary: "A file defines an object twice, and only the last definition is used. " +
@@ -24,8 +26,9 @@ func OwnRules() []rule.Description {
 			"non-breaking spaces, a Markdown code fence, and aliases that expand to more than 3 MiB. Correct the file, or skip it with `--exclude`."},
 		{Name: ruleTooLarge, Summary: "The file or document exceeds a size limit, so it was not checked. " +
 			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
-		{Name: ruleWrongType, ChecksPartialManifests: rule.IncludingPatches, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
-			"whereas an annotation value such as `false` needs quotes to be a string."},
+		{Name: ruleWrongType, ChecksPartialManifests: rule.IncludingPatches,
+			Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
+				"whereas an annotation value such as `false` needs quotes to be a string."},
 		{Name: ruleTopicRemoved, Summary: "The manifest of a topic is removed, renamed or dropped from a kustomization. When a tool such as Argo CD or Flux prunes the resource, the " +
 			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
 		{Name: ruleKafkaRemoved, Summary: "The manifest of a Kafka is removed or renamed, so pruning stops the cluster. The message says whether its disks are " +

@@ -50,14 +50,14 @@ type File struct {
 	// Cordon is the desired value of cordoned.log.dirs, whether or not the Kafka version supports that config. It is "*" for
 	// the whole broker, a list of log directories, or empty for no cordon.
 	//
-	// Only "*" is also written to Options. A list of directories is only set dynamically, for two reasons:
+	// Only "*" is also written to Configs. A list of directories is only set dynamically, for two reasons:
 	//
 	//   - A cordon that is only in the file does not reliably keep new replicas away (see observed.Cluster.Cordoned).
 	//   - A broker does not start if its file cordons a path that has been removed from log.dirs.
 	Cordon string
 	// Configs has the configs by name, with their values in Kafka's format.
 	Configs map[string]string
-	// Refused are the keys of spec.kafka.config that are not in Options, sorted.
+	// Refused are the keys of spec.kafka.config that are not in Configs, sorted.
 	Refused []Refused
 }
 

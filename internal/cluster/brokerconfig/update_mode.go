@@ -76,7 +76,7 @@ func hasAnyPrefix(name string, prefixes []string) bool {
 //   - The configs that are reserved for the operator, which include all secrets.
 //   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
 func isRestartOnly(name string) bool {
-	// Prefix returns the reserved prefix that the name matches. The zero value makes no exceptions for a particular Kafka.
+	// MatchingPrefix returns the reserved prefix that the name matches. The zero value makes no exceptions for a particular Kafka.
 	return ReservedConfigs{}.MatchingPrefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 

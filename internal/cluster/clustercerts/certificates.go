@@ -96,7 +96,8 @@ func (c *cluster) desiredCertificates() []*certificate {
 		// them.
 		clientFacing := nodeCert
 		if c.usesCustomIssuer(n) {
-			clientFacing = c.newCertificate(brokerpod.ObjectMetaForKafkaNode(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertSecretName(n.Pod), lifetime{})
+			clientFacing = c.newCertificate(brokerpod.ObjectMetaForKafkaNode(c.Kafka, n, n.Pod+"-listeners"),
+				brokerpod.ListenerCertSecretName(n.Pod), lifetime{})
 			clientFacing.Spec.IssuerRef = cmmeta.IssuerReference{Name: c.customIssuer.Name, Kind: c.customIssuer.Kind, Group: c.customIssuer.Group}
 			clientFacing.Spec.DNSNames = qualifiedNames
 			clientFacing.Spec.CommonName = pickCommonName(clientFacing.Spec.DNSNames)

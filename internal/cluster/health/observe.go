@@ -33,7 +33,7 @@ type Cluster struct {
 	Registration observed.Registration
 	// Partitions are sorted by topic and ID.
 	Partitions []observed.Partition
-	// Quorum is the state of the controller quorum. Stale is set if the brokers' metadata may be outdated, and says why.
+	// Quorum is the state of the controller quorum. StaleMetadataErr is set if the brokers' metadata may be outdated, and says why.
 	Quorum           observed.Value[observed.Quorum]
 	StaleMetadataErr error
 	// MinISR has min.insync.replicas by topic. MinISRErr says why topics are missing from it.

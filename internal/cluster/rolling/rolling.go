@@ -69,7 +69,7 @@ type Decision struct {
 	NodesToRestart []int32
 	// Restart is the restart to perform now, or nil if no node may be restarted.
 	Restart *Restart
-	// Waits explains, for every other node in Need, what it is waiting for.
+	// Waits explains, for every other node in NodesToRestart, what it is waiting for.
 	Waits []Wait
 }
 

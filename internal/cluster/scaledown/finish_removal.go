@@ -29,9 +29,9 @@ type BrokerReason struct {
 	Reason string
 }
 
-// FinishRemoval checks the brokers in in.Leaving, whose removal is committed, once more after they have stopped. A broker
+// FinishRemoval checks the brokers in in.RemovalCommitted, whose removal is committed, once more after they have stopped. A broker
 // has stopped if its pod is gone, or runs without the broker role. FinishRemoval takes the same Input as Decide, so
-// in.Memory describes the previous observation of Kafka.
+// in.PreviousEvidence describes the previous observation of Kafka.
 //
 //   - A broker that is still empty is unregistered, but only if the previous observation already showed it as fenced. That
 //     ensures that the current partitions were read after the fencing.

@@ -95,7 +95,7 @@ type Input struct {
 	// Interval and UncordonedInterval are the minimum times between the two observations that prove a broker empty, with and
 	// without a cordon. If they are zero, DefaultInterval and DefaultUncordonedInterval apply.
 	Interval, UncordonedInterval time.Duration
-	// PreviousEvidence is what earlier observations have shown: Decision.PreviousEvidence of the previous decision, or the zero value after the
+	// PreviousEvidence is what earlier observations have shown: Decision.Memory of the previous decision, or the zero value after the
 	// operator has started.
 	PreviousEvidence Evidence
 }

@@ -52,8 +52,8 @@ func atoiOrZero(digits string) int {
 	return n
 }
 
-// SupportsMetadataVersion reports whether the release supports a metadata version. A version without the -IV suffix stands for the newest of its
-// minor version, as in Kafka's MetadataVersion.fromVersionString.
+// SupportsMetadataVersion reports whether the release supports a metadata version. A version without the -IV suffix stands for the
+// newest of its minor version, as in Kafka's MetadataVersion.fromVersionString.
 func (r Release) SupportsMetadataVersion(version string) bool {
 	return slices.ContainsFunc(r.MetadataVersions, func(v string) bool {
 		minor, _, _ := strings.Cut(v, "-")

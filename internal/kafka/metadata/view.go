@@ -29,7 +29,7 @@ type View struct {
 	// Registration says which brokers are fenced. It was read before Partitions, so Partitions includes every replica that
 	// was assigned to a broker before that broker was fenced.
 	Registration observed.Registration
-	// Partitions may be stale; see Current.
+	// Partitions may be stale; see FreshPartitions.
 	Partitions observed.Value[[]observed.Partition]
 	// Quorum has the error observed.ErrNoActiveController if no controller leads, and observed.ErrQuorumHidden if the cluster
 	// does not answer DescribeQuorum.

@@ -72,7 +72,8 @@ func (c *sizeLimitedConn) checkNextResponse() error {
 	}
 	size := binary.BigEndian.Uint32(start[:])
 	if size > maxResponseBytes {
-		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka", ErrUnusableResponse, size, maxResponseBytes)
+		return fmt.Errorf("%w: a broker's answer has %d bytes, more than %d: check that the listener belongs to Kafka",
+			ErrUnusableResponse, size, maxResponseBytes)
 	}
 	bodyStart := start[4 : 4+min(int(size), len(start)-4)]
 	if _, err := io.ReadFull(c.Conn, bodyStart); err != nil {

@@ -26,7 +26,8 @@ func TestLookupReturnsThePortThatABrokerListensOnDuringMigrationToTLS(t *testing
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryPortsOpen)),
-		aPod("k-brokers-2", "10.0.0.12", stage(brokerconfig.ConnectsToTemporaryPorts)), aPod("k-brokers-3", "10.0.0.13", stage(brokerconfig.UsualPortsEncrypted)),
+		aPod("k-brokers-2", "10.0.0.12", stage(brokerconfig.ConnectsToTemporaryPorts)),
+		aPod("k-brokers-3", "10.0.0.13", stage(brokerconfig.UsualPortsEncrypted)),
 		aPod("k-brokers-4", "10.0.0.14", stage(brokerconfig.Encrypted)),
 	)...)
 	for _, test := range []struct {

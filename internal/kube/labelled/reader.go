@@ -18,7 +18,7 @@ import (
 const maxCachedBytes = 16 << 20
 
 // Reader reads complete objects of the kinds whose informer cache holds only stubs. A stub is an object stripped down to its
-// name, resource version and a few labels (see Stub).
+// name, resource version and a few labels (see StripContents).
 //
 // Reader fetches the complete objects from the API server, and caches the responses. It fetches them again only when the
 // stubs show other resource versions than the cached response. The objects that it returns are at least as recent as their
@@ -33,7 +33,7 @@ type Reader struct {
 
 var _ client.Reader = (*Reader)(nil)
 
-// NewReader returns a Reader. stubCache is an informer cache that uses the transform Stub. apiReader reads from the API
+// NewReader returns a Reader. stubCache is an informer cache that uses the transform StripContents. apiReader reads from the API
 // server, and should be wrapped with Limit.
 func NewReader(stubCache, apiReader client.Reader) *Reader {
 	return &Reader{stubCache: stubCache, apiReader: apiReader, responses: map[cacheKey]cachedResponse{}}

@@ -47,7 +47,7 @@ func stubOf(o client.Object) client.Object {
 	return stub
 }
 
-// NewInformer returns an informer for use with the transform Stub. It reads the initial list in pages, and reduces each page
+// NewInformer returns an informer for use with the transform StripContents. It reads the initial list in pages, and reduces each page
 // to stubs at once. client-go's own informer would hold the complete list in memory before it transforms any object, unless
 // the API server can stream the list.
 func NewInformer(source toolscache.ListerWatcher, exampleObject runtime.Object, resync time.Duration,

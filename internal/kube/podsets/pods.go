@@ -15,7 +15,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// ManagedByStrimzi is the value of the label app.kubernetes.io/managed-by on the objects that ManagedByStrimzi's cluster operator writes.
+// ManagedByStrimzi is the value of the label app.kubernetes.io/managed-by on the objects that Strimzi's cluster operator writes.
 const ManagedByStrimzi = "strimzi-cluster-operator"
 
 // Pods has the sorted names of the pods that Strimzi or Sluice created for a Kafka, including terminating pods.
@@ -24,7 +24,7 @@ type Pods struct {
 }
 
 // PodsOf returns the pods that an operator created for a Kafka. operator is the value of the label
-// app.kubernetes.io/managed-by: the constant Strimzi, or apiv1.FieldManager for Sluice.
+// app.kubernetes.io/managed-by: the constant ManagedByStrimzi, or apiv1.FieldManager for Sluice.
 func PodsOf(ctx context.Context, apiReader client.Reader, kafka types.NamespacedName, operator string) (Pods, error) {
 	all := &metav1.PartialObjectMetadataList{}
 	all.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("PodList"))

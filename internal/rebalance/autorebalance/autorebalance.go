@@ -124,7 +124,7 @@ type Decision struct {
 	Warning Warning
 	// RemovalWaits says why brokers must not be removed yet although they are empty.
 	RemovalWaits string
-	// Memory must be passed to the next call of Decide as Input.PreviousEvidence.
+	// Memory must be passed to the next call of Decide as Input.RetryState.
 	Memory Attempts
 	// RequeueAfter is when to decide again, or zero if this decision waits for nothing.
 	RequeueAfter time.Duration

@@ -127,8 +127,8 @@ func (d *decider) continueScaling(r *apiv1.KafkaRebalance, mode string) {
 	}
 }
 
-// operationOf returns the operation that a KafkaRebalance was planned for. Its field Among, the brokers that the plan could
-// put replicas on, comes from the annotation sluice.dev/planned-for-brokers. Without that annotation, Among is assumed to be
+// operationOf returns the operation that a KafkaRebalance was planned for. Its field EligibleBrokers, the brokers that the plan could
+// put replicas on, comes from the annotation sluice.dev/planned-for-brokers. Without that annotation, EligibleBrokers is assumed to be
 // all staying brokers except the new ones.
 func (d *decider) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
 	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), EligibleBrokers: brokerids.Without(d.scaling.Staying, d.scaling.AwaitingReplicas)}

@@ -46,12 +46,12 @@ type Scaling struct {
 	// Leaving are the brokers that are being removed. Drained reports that none of them has a replica.
 	Leaving []int32
 	Drained bool
-	// Off lists the disabled auto-rebalance modes, in which users move the replicas themselves. The method Under sets it.
+	// Off lists the disabled auto-rebalance modes, in which users move the replicas themselves. The method WithModesOf sets it.
 	Off []string
 }
 
 // WithModesOf returns the scaling as it applies under the auto-rebalance settings of a Kafka:
-//   - If add-brokers is off, Gained is cleared. A broker that is added during that time is not filled later either.
+//   - If add-brokers is off, AwaitingReplicas is cleared. A broker that is added during that time is not filled later either.
 //   - If remove-brokers is off, the user has to empty the leaving brokers.
 func (s Scaling) WithModesOf(k *apiv1.Kafka) Scaling {
 	s.Off = slices.DeleteFunc([]string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers}, func(mode string) bool { return Enabled(k, mode) })
@@ -163,7 +163,7 @@ func (s Scaling) Next(cluster observed.Cluster, previous WaitStartTimes) (Step, 
 	return s.additionStep(step, unready, cluster.At.Sub(startTimes.changedAt)), startTimes
 }
 
-// removalStep returns a remove-brokers step with Waits set if it cannot start yet. lostRacks are the racks that would be left
+// removalStep returns a remove-brokers step with WaitReason set if it cannot start yet. lostRacks are the racks that would be left
 // without a broker. waited is the time since the leaving brokers last changed or became empty.
 func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []string, waited time.Duration) Step {
 	switch {
@@ -182,7 +182,7 @@ func (s Scaling) removalStep(step Step, unready unreadyBrokers, lostRacks []stri
 	return step
 }
 
-// additionStep returns an add-brokers step with Waits set if it cannot start yet. If the step can start, overdue brokers are
+// additionStep returns an add-brokers step with WaitReason set if it cannot start yet. If the step can start, overdue brokers are
 // left out of it.
 func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Duration) Step {
 	ready := brokerids.Without(s.AwaitingReplicas, unready.overdue)
@@ -200,7 +200,7 @@ func (s Scaling) additionStep(step Step, unready unreadyBrokers, waited time.Dur
 	return step
 }
 
-// describeRemedy tells the user what to do about overdue brokers. Blocked brokers have no pods to check. Their problem is
+// describeRemedy tells the user what to do about overdue brokers. Brokers in UnableToStart have no pods to check. Their problem is
 // described in another Warning condition of the Kafka.
 func (s Scaling) describeRemedy(unready unreadyBrokers) string {
 	if len(brokerids.Without(unready.overdue, s.UnableToStart)) == 0 {
@@ -288,7 +288,7 @@ func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, previous WaitStartT
 }
 
 // whyUnready says why a new broker cannot take replicas. It returns an empty string if the broker can take them or is not new.
-// A broker that has never registered counts as new even if it is not in Gained.
+// A broker that has never registered counts as new even if it is not in AwaitingReplicas.
 //
 // A new broker can be cordoned in two cases: it reuses the ID of a removed broker, or its own removal was canceled.
 func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool) string {

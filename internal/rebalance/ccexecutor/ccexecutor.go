@@ -48,8 +48,8 @@ type Kafka interface {
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in an Order. The rebalance
-// may take several tasks, because a task is stopped and started anew when the Order changes. An Execution is not safe for
+// Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in a RebalanceSpec. The rebalance
+// may take several tasks, because a task is stopped and started anew when the RebalanceSpec changes. An Execution is not safe for
 // concurrent use.
 type Execution struct {
 	CruiseControl CruiseControl
@@ -70,7 +70,7 @@ type Execution struct {
 	taskStopRequestedAt time.Time
 	// lastExecutingTask is the last task that was observed in execution.
 	lastExecutingTask cruisecontrol.Task
-	// stopOrderedAt is when Order.Stop became true.
+	// stopOrderedAt is when RebalanceSpec.Stop became true.
 	stopOrderedAt time.Time
 	// throttlesRestored reports that the throttles were restored or given up on, and that no task has started since.
 	throttlesRestored bool
@@ -83,7 +83,7 @@ type Execution struct {
 	copies           copyTracker
 }
 
-// Turn is one polling step: it checks the task, starts or stops it if needed, and reports the progress. Call it every Interval
+// Turn is one polling step: it checks the task, starts or stops it if needed, and reports the progress. Call it every PollInterval
 // while the state is Running. After an error, call it again later.
 //
 // The state Done only says that the task is over, not that it had any effect: Cruise Control also completes a task whose
@@ -119,7 +119,7 @@ func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Pr
 }
 
 func (e *Execution) advance(ctx context.Context, o RebalanceSpec) (executor.Progress, error) {
-	// Both flags forbid a new task. They differ only for a running task: Stop cancels it, and Withdrawn lets it finish.
+	// Both flags forbid a new task. They differ only for a running task: Stop cancels it, and NoNewTask lets it finish.
 	if !e.MayHaveStartedTask && (o.Stop || o.NoNewTask) {
 		return e.progress.finalProgress(executor.Stopped, "Cruise Control had not started"), nil
 	}
@@ -178,7 +178,7 @@ func (e *Execution) expiredTask() cruisecontrol.Task {
 	return task
 }
 
-// superviseRunningTask reports the progress of a running task. It stops the task if the Order has changed, because Cruise
+// superviseRunningTask reports the progress of a running task. It stops the task if the RebalanceSpec has changed, because Cruise
 // Control cannot change the throttle or the destination brokers of a running task.
 func (e *Execution) superviseRunningTask(ctx context.Context, o RebalanceSpec, task cruisecontrol.Task,
 	executorState cruisecontrol.Executor,

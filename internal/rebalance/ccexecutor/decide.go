@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// An Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in an Order. This file
+// An Execution runs one rebalance through Cruise Control. The caller describes the desired rebalance in a RebalanceSpec. This file
 // decides what the Execution does next while none of its tasks is running in Cruise Control.
 
 // findOwnTask returns the task of Cruise Control that the execution with this ID has started: the running task, or else the
@@ -61,7 +61,7 @@ type decision struct {
 
 // decide chooses the next action.
 //
-//   - reason is the value of Cruise Control's reason parameter for this Order. It includes a hash of the settings, so a task
+//   - reason is the value of Cruise Control's reason parameter for this RebalanceSpec. It includes a hash of the settings, so a task
 //     with another reason was started with other settings.
 //   - task is the latest task of the execution, if there is one.
 //   - busy reports that Cruise Control is executing somebody else's task.

@@ -26,7 +26,7 @@ func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.
 
 // reasonParameter returns the value for the reason parameter of the request, a free text that Cruise Control stores with the
 // task. The value consists of two hashes. The hash of the execution's ID identifies the task after a restart. The hash of the
-// settings shows whether the Order has changed, so that the task has to be started anew.
+// settings shows whether the RebalanceSpec has changed, so that the task has to be started anew.
 func (o RebalanceSpec) reasonParameter(id string) string {
 	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
@@ -79,7 +79,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 	return c, err
 }
 
-// Request returns the request for an Order, adjusted for the cordons, which Cruise Control does not know about. needed is
+// Request returns the request for a RebalanceSpec, adjusted for the cordons, which Cruise Control does not know about. needed is
 // false if the brokers to remove are already empty, and the request must then not be sent, because Cruise Control would move
 // unrelated replicas.
 func (c Cluster) Request(o RebalanceSpec) (r cruisecontrol.Request, needed bool, err error) {
@@ -112,7 +112,7 @@ func (c Cluster) Request(o RebalanceSpec) (r cruisecontrol.Request, needed bool,
 	return r, true, err
 }
 
-// checkCordons returns an error if the Order moves replicas between brokers while a cordoned broker has replicas and is not
+// checkCordons returns an error if the RebalanceSpec moves replicas between brokers while a cordoned broker has replicas and is not
 // being emptied. Cruise Control cannot handle that case:
 //
 //   - Kafka refuses every target assignment that includes a cordoned broker
@@ -134,7 +134,7 @@ func (c Cluster) checkCordons(o RebalanceSpec) error {
 	return nil
 }
 
-// taskRequest returns the request that starts a task for an Order. If the given task was started with the same reason, the
+// taskRequest returns the request that starts a task for a RebalanceSpec. If the given task was started with the same reason, the
 // request has the same parameters as the one that started it.
 func (c Cluster) taskRequest(o RebalanceSpec, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
 	r, needed, err = c.Request(o)

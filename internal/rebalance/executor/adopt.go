@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. The field p.Replaces
+// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. The field p.ReassignmentsToCancel
 // lists these reassignments, which are in flight and which the plan p is going to replace. Each becomes a step (the planned
 // change of one partition) of the returned proposal. An Executor treats them as its own, so running it with Settings.Stop
 // cancels them.

@@ -55,7 +55,7 @@ const leaderWasDemotedMessage = "broker %d, which would lead it, was demoted aft
 //   - The broker is down or outside the ISR. Kafka elects it when it is back (auto.leader.rebalance.enable).
 //   - The election has already been requested maxElectionAttempts times.
 //   - The broker was demoted after the proposal was made.
-//   - The broker was demoted earlier, unless the user has specified this very assignment (the mode Assigned).
+//   - The broker was demoted earlier, unless the user has specified this very assignment (the mode UserAssignment).
 func (d *decisionState) shouldElect(s *step) bool {
 	preferred := s.To[0]
 	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElectionAttempts &&

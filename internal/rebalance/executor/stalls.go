@@ -35,7 +35,7 @@ type CatchUpTracker struct {
 	fetchedAt time.Time
 }
 
-// NewCatchUpTracker returns the Gain of a copy that is observed for the first time.
+// NewCatchUpTracker returns the CatchUpTracker of a copy that is observed for the first time.
 func NewCatchUpTracker(at time.Time) CatchUpTracker {
 	return CatchUpTracker{progressAt: at, fetchedAt: at}
 }
@@ -43,7 +43,7 @@ func NewCatchUpTracker(at time.Time) CatchUpTracker {
 // Stalled reports whether the copy has made no progress for stallThreshold.
 func (g CatchUpTracker) Stalled(now time.Time) bool { return now.Sub(g.progressAt) >= stallThreshold }
 
-// WithReading returns the Gain updated with a new reading of the copy's lag and end offset.
+// WithReading returns the tracker updated with a new reading of the copy's lag and end offset.
 func (g CatchUpTracker) WithReading(at time.Time, lag, end int64) CatchUpTracker {
 	if !g.hasReading {
 		return CatchUpTracker{progressAt: g.progressAt, hasReading: true,
@@ -85,7 +85,7 @@ func (d *decisionState) findStalls() {
 	d.findStalledDirMoves()
 }
 
-// trackCopy returns the Gain of a copy, and stores it in d.copyProgress. It updates the Gain with lag and end only if they
+// trackCopy returns the CatchUpTracker of a copy, and stores it in d.copyProgress. It updates the tracker with lag and end only if they
 // are known and were just read from the brokers.
 func (d *decisionState) trackCopy(s *step, broker int32, known bool, lag, end int64) CatchUpTracker {
 	key := replica{s.key(), broker}

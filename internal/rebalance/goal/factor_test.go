@@ -44,7 +44,8 @@ func TestReplicationFactorGoalIsMetOnlyIfTheTopicHasTheRequestedFactor(t *testin
 			w.Create("orders", [][]int32{{0, 1}, {0, 1, 2}}, gb)
 			w.create("orders-old", 1, gb, 0)
 			c.given(w)
-			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
+			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.ChangeReplicationFactor,
+				Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
 			partitions, err := w.Partitions(t.Context())
 			if err != nil {
 				t.Fatal(err)

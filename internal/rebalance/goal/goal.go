@@ -14,10 +14,10 @@ import (
 // Goal describes the state that a rebalance should reach.
 type Goal struct {
 	Operation placement.Operation
-	// Steps are the partition changes of the approved plan. In the modes Full (balance the cluster) and Relieve (free up full
+	// Steps are the partition changes of the approved plan. In the modes Full (balance the cluster) and RelieveDisks (free up full
 	// disks), carrying them out is the goal. A step without a TopicID applies to any topic with its name.
 	Steps []proposal.Step
-	// FullDisks are the disks that stay above the usage limit even after the plan. In the mode Relieve, they make the goal fail.
+	// FullDisks are the disks that stay above the usage limit even after the plan. In the mode RelieveDisks, they make the goal fail.
 	FullDisks []placement.UnmetGoal
 	// Cordons are brokers that must get no replicas, in addition to the brokers that Kafka reports as cordoned.
 	Cordons map[int32]bool

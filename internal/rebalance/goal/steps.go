@@ -60,7 +60,7 @@ func (c *cluster) checkSteps(f *findings, g Goal) {
 //   - An order that is neither the planned nor the original one is accepted, because somebody must have chosen it.
 //   - The original order may just mean that the step was never executed. It is accepted only if one of the planned brokers
 //     was demoted after the plan was made, and the first planned broker that is not demoted is now the preferred leader.
-//   - In the mode Assigned the user has specified the order, so any other order needs such a demotion, too.
+//   - In the mode UserAssignment the user has specified the order, so any other order needs such a demotion, too.
 func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) bool {
 	if !brokerids.Same(p.Replicas, s.To) || slices.Equal(p.Replicas, s.To) {
 		return false

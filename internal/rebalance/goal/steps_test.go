@@ -90,7 +90,8 @@ func TestFullRebalanceGoalIsMetWithAWarningIfABrokerStaysEmpty(t *testing.T) {
 
 func TestRebalanceFailsOnAFullDiskOnlyIfItWasMeantToFreeSpace(t *testing.T) {
 	w := newWorld(t)
-	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.RelieveDisks}, UnmetGoals: []placement.UnmetGoal{{Broker: 2, Why: "no other disk has room"}}}
+	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.RelieveDisks},
+		UnmetGoals: []placement.UnmetGoal{{Broker: 2, Why: "no other disk has room"}}}
 	w.check(goal.Of(p), want{answer: goal.NotMet, why: "broker 2: no other disk has room"})
 	p.Operation.Mode = placement.Full
 	w.check(goal.Of(p), want{answer: goal.Met})

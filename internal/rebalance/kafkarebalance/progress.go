@@ -61,7 +61,8 @@ func ProgressReport(p executor.Progress) (Report, map[string]string) {
 	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: statusProgress}
 	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if p.Stalled > 0 {
-		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has made no progress for two minutes: %s", words.Count(p.Stalled, "replica"), DescribeWaits(p)))
+		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has made no progress for two minutes: %s",
+			words.Count(p.Stalled, "replica"), DescribeWaits(p)))
 	}
 	return report, data
 }
@@ -205,7 +206,7 @@ func FinalReport(p executor.Progress, state apiv1.RebalanceState) (Report, map[s
 }
 
 // ReportAfterStop returns the report and the ConfigMap's data after the controller has stopped a running rebalance, as a Decision with
-// the verb Halt tells it to.
+// the verb StopMoves tells it to.
 func (d Decision) ReportAfterStop(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := FinalReport(result.Progress, d.NextState)
 	if result.State == moves.Abandoned { // Kafka or Cruise Control did not answer, so the progress is not known

@@ -144,7 +144,7 @@ func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, is
 // explainUnmetGoal says which part of the goal is not met, and why the proposal can do nothing about that.
 func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
 	causes := describeLeftOutPartitions(p)
-	if p.Operation.Mode != placement.RelieveDisks { // in the mode Relieve, v.Why already names the full disks
+	if p.Operation.Mode != placement.RelieveDisks { // in the mode RelieveDisks, v.Why already names the full disks
 		causes = append(causes, describeUnmetBrokers(p)...)
 	}
 	switch {

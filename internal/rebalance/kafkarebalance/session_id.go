@@ -19,9 +19,9 @@ import (
 type Session struct {
 	// Kafka is the name of the Kafka whose replicas the proposal moves.
 	Kafka string
-	// SpecHash is the hash of the spec for which the proposal was made. See Digest.
+	// SpecHash is the hash of the spec for which the proposal was made. See HashSpec.
 	SpecHash string
-	// PlanLocation locates the stored proposal. Its Count is zero if no proposal is stored.
+	// PlanLocation locates the stored proposal. Its ConfigMapCount is zero if no proposal is stored.
 	PlanLocation PlanLocation
 	// CruiseControl is the address of the Cruise Control that made the proposal, or zero if Sluice made it. The same Cruise
 	// Control executes the proposal, even if the settings of the Kafka change in between.
@@ -79,7 +79,7 @@ func ParsePlanLocation(text string) PlanLocation {
 	return planFromMatch(planRegexp.FindStringSubmatch(text))
 }
 
-// planFromMatch builds a Plan from the last three groups of a regular expression match, which are those of planPattern.
+// planFromMatch builds a PlanLocation from the last three groups of a regular expression match, which are those of planPattern.
 func planFromMatch(m []string) PlanLocation {
 	if m == nil {
 		return PlanLocation{}
@@ -90,7 +90,7 @@ func planFromMatch(m []string) PlanLocation {
 	return PlanLocation{First: first, ConfigMapCount: count, Hash: m[2]}
 }
 
-// Next returns where to store the next proposal: in the ConfigMaps that follow those of p. Count and Hash are not set.
+// Next returns where to store the next proposal: in the ConfigMaps that follow those of p. ConfigMapCount and Hash are not set.
 func (p PlanLocation) Next() PlanLocation { return PlanLocation{First: p.First + p.ConfigMapCount} }
 
 // ID returns the ID by which users approve the proposal. It depends on the hash of the stored bytes, which include the time
@@ -100,5 +100,5 @@ func (p PlanLocation) ID() string {
 	return fmt.Sprintf("p-%x", sum[:8])
 }
 
-// IsPlanLocation reports whether text has the format that Plan.String writes.
+// IsPlanLocation reports whether text has the format that PlanLocation.String writes.
 func IsPlanLocation(text string) bool { return planRegexp.MatchString(text) }

@@ -86,14 +86,14 @@ type Input struct {
 // ClusterOwnership says who runs the cluster of a KafkaRebalance.
 type ClusterOwnership int
 
-// Values of Cluster.
+// Values of ClusterOwnership.
 const (
 	// RunBySluice: Sluice runs the cluster.
 	RunBySluice ClusterOwnership = iota
 	// RunByOtherOperator: another operator runs the cluster, and also handles the KafkaRebalance.
 	RunByOtherOperator
-	// KafkaMissingOrNotEnabled: the Kafka does not exist, is being deleted or does not have Sluice enabled, and no other operator is there to
-	// report that.
+	// KafkaMissingOrNotEnabled: the Kafka does not exist, is being deleted or does not have Sluice enabled, and no other operator
+	// is there to report that.
 	KafkaMissingOrNotEnabled
 	// SluiceDisabledAfterStart: Sluice has started the rebalance, but the user has since disabled Sluice for the cluster. No other operator
 	// runs the cluster yet.
@@ -158,7 +158,8 @@ func decideWhileIdle(in Input) Decision {
 	state := r.State()
 	if state == apiv1.RebalancePendingProposal {
 		if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceStop {
-			return Decision{Verb: EnterState, NextState: apiv1.RebalanceStopped, RemovesRebalanceAnnotation: true, Why: "it was stopped before it had a proposal"}
+			return Decision{Verb: EnterState, NextState: apiv1.RebalanceStopped, RemovesRebalanceAnnotation: true,
+				Why: "it was stopped before it had a proposal"}
 		}
 		d := Decision{Verb: Propose, NextState: apiv1.RebalanceProposalReady}
 		return d.discardAction(r, state, apiv1.RebalanceRefresh)
@@ -241,7 +242,7 @@ var acceptedActions = map[apiv1.RebalanceState][]string{
 // action has no effect. The annotation must not stay, because a leftover approval would apply to the next proposal, which
 // nobody has read.
 //
-// The action is reported as Rejected, unless it equals completedAction. That action was already carried out, for example just
+// The action is reported in AnnotationWarning, unless it equals completedAction. That action was already carried out, for example just
 // before a crash, so it is removed silently.
 func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, completedAction string) Decision {
 	action, isSet := r.Annotations[apiv1.AnnotationRebalance]

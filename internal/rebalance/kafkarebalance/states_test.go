@@ -20,7 +20,8 @@ func newRebalance(state apiv1.RebalanceState, change ...func(*apiv1.KafkaRebalan
 	}}
 	if state != "" {
 		r.Status.Conditions = []apiv1.Condition{{Type: string(state), Status: "True"}}
-		r.Status.SessionID = Session{Kafka: "my-cluster", SpecHash: HashSpec(r, cruisecontrol.Location{}), PlanLocation: PlanLocation{ConfigMapCount: 1, Hash: digits}}.String()
+		r.Status.SessionID = Session{Kafka: "my-cluster",
+			SpecHash: HashSpec(r, cruisecontrol.Location{}), PlanLocation: PlanLocation{ConfigMapCount: 1, Hash: digits}}.String()
 	}
 	if state == apiv1.RebalanceRebalancing {
 		r.Finalizers = []string{apiv1.FinalizerRebalance}

@@ -77,7 +77,8 @@ func TestKafkaRebalanceWarnsOfAnInvalidAnnotationUntilItChangesState(t *testing.
 
 func TestProgressListsStalledCopiesFirst(t *testing.T) {
 	waits := slices.Repeat([]executor.Wait{{Reason: executor.DiskFull, Message: "no room", Partitions: 9}}, 3)
-	report, _ := ProgressReport(executor.Progress{Stalled: 1, Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
+	report, _ := ProgressReport(executor.Progress{Stalled: 1,
+		Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
 	if !strings.Contains(report.Warnings[reasonStalled], "orders-3") || report.Progress.WaitingFor != "orders-3" {
 		t.Errorf("warnings %v, progress %+v", report.Warnings, report.Progress)
 	}
@@ -92,7 +93,8 @@ func TestProgressListsStalledCopiesFirst(t *testing.T) {
 // The operator may die between the status and the removal of the finalizer.
 func TestFailedRebalanceKeepsItsNotReadyConditionWhenItsFinalizerIsRemoved(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
-	report, _ := ReportAfterExecution(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
+	report, _ := ReportAfterExecution(r, moves.Result{State: moves.Failed,
+		Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
 	r.Status = Status(r, report, now)
 	d := Decide(Input{Rebalance: r})
 	got := Status(r, Report{State: d.NextState, Reason: d.Reason, Message: d.Why}, now).Conditions[0]

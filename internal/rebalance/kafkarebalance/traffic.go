@@ -90,7 +90,8 @@ func trafficSummary(p *proposal.Proposal) string {
 	}
 	// These figures are the outgoing traffic of the busiest broker, divided by the mean of all brokers.
 	if t.BusiestToMeanBefore.Out > 0 && len(p.Steps) > 0 {
-		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean", t.BusiestToMeanBefore.Out, t.BusiestToMeanAfter.Out)
+		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean",
+			t.BusiestToMeanBefore.Out, t.BusiestToMeanAfter.Out)
 	}
 	return text
 }

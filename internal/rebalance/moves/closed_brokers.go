@@ -24,7 +24,7 @@ const (
 	Draining
 )
 
-// Describe returns two parts of a message: why the broker is closed, and what reopens it. Both are empty for Open, and for
+// Describe returns two parts of a message: why the broker is closed, and what reopens it. Both are empty for NotClosed, and for
 // Cordoned, whose cause is not known.
 func (c Closure) Describe() (cause, remedy string) {
 	switch c {
@@ -40,7 +40,7 @@ func (c Closure) Describe() (cause, remedy string) {
 // ClosedBrokers maps the ID of each broker that gets no new replicas to the reason.
 type ClosedBrokers = map[int32]Closure
 
-// BrokerIDSet turns Closed into a plain set of broker IDs, which is the form that the executor takes.
+// BrokerIDSet turns ClosedBrokers into a plain set of broker IDs, which is the form that the executor takes.
 func BrokerIDSet(closed ClosedBrokers) map[int32]bool {
 	set := make(map[int32]bool, len(closed))
 	for id, closure := range closed {
@@ -52,11 +52,11 @@ func BrokerIDSet(closed ClosedBrokers) map[int32]bool {
 // maxAnnotatedBrokers bounds the IDs that Policy.BrokersClosedToReplicas takes from an annotation, whose ranges can cover billions of IDs.
 const maxAnnotatedBrokers = 100_000
 
-// BrokersClosedToReplicas returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is not enough:
-// it reports cordons only from version 4.3 on, and only some time after a scale-down has begun.
+// BrokersClosedToReplicas returns the brokers that must get no new replicas according to the Kubernetes resources. Asking Kafka is
+// not enough: it reports cordons only from version 4.3 on, and only some time after a scale-down has begun.
 //
 // If Strimzi runs the cluster, the closed brokers are those that its node pools are removing. If Sluice runs it, they come
-// from p.Facts, the ConfigMap in which the cluster controller publishes the state of each broker, and from the annotation
+// from p.BrokerStateConfigMap, the ConfigMap in which the cluster controller publishes the state of each broker, and from the annotation
 // sluice.dev/cordon.
 func (p Policy) BrokersClosedToReplicas() (ClosedBrokers, error) {
 	closed := ClosedBrokers{}
@@ -71,7 +71,7 @@ func (p Policy) BrokersClosedToReplicas() (ClosedBrokers, error) {
 		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
 	}
 	if p.BrokerStateConfigMap == nil {
-		// The brokers are not known without the ConfigMap, so every ID in the annotation counts. Without(nil, n) excludes no
+		// The brokers are not known without the ConfigMap, so every ID in the annotation counts. FirstNotIn(nil, n) excludes no
 		// ID, and returns the first n IDs.
 		for _, id := range annotated.FirstNotIn(nil, maxAnnotatedBrokers) {
 			closed[id] = CordonedByAnnotation

@@ -25,8 +25,8 @@ import (
 // another field passes if that field is not set.
 type Policy struct {
 	Kafka *apiv1.Kafka
-	// Pools and Facts say which brokers must get no new replicas. Facts is the ConfigMap in which the cluster controller
-	// publishes the state of the brokers, or nil if that ConfigMap does not exist.
+	// Pools and BrokerStateConfigMap say which brokers must get no new replicas. The latter is the ConfigMap in which the cluster
+	// controller publishes the state of the brokers, or nil if that ConfigMap does not exist.
 	Pools                []*apiv1.KafkaNodePool
 	BrokerStateConfigMap *corev1.ConfigMap
 	// PodSets are the names of the cluster's StrimziPodSets, which show that Strimzi really runs it.
@@ -268,7 +268,8 @@ func (p Policy) needsPodSets() Blocker {
 }
 
 func (p Policy) needsClusterID() Blocker {
-	return blockedIf(!p.ObservedAt.IsZero() && p.Kafka.Status.ClusterID == "", ClusterNotStarted, "the cluster has not started: the Kafka has no status.clusterId yet")
+	return blockedIf(!p.ObservedAt.IsZero() && p.Kafka.Status.ClusterID == "",
+		ClusterNotStarted, "the cluster has not started: the Kafka has no status.clusterId yet")
 }
 
 func (p Policy) needsBuiltinEngine() Blocker {

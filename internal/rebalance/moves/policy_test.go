@@ -53,7 +53,8 @@ func TestPolicyExplainsWhyTheKafkaResourceForbidsAReassignment(t *testing.T) {
 				c.change(&p)
 			}
 			for mover, want := range map[Mover]Cause{
-				KafkaRebalance: c.rebalance, Scaling: c.scaling, RequestedRebalance: c.scaling, ReplicationFactor: c.factor, AutoLeaderBalancing: c.leaders, Demotion: c.leaders,
+				KafkaRebalance: c.rebalance, Scaling: c.scaling, RequestedRebalance: c.scaling, ReplicationFactor: c.factor,
+				AutoLeaderBalancing: c.leaders, Demotion: c.leaders,
 			} {
 				if got := p.Blocker(mover); got.Cause != want || got.Blocks() == (got.Message == "") {
 					t.Errorf("mover %d: got %+v, want cause %d", mover, got, want)

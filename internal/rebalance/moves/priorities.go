@@ -14,7 +14,7 @@ const (
 	RequestedRebalance
 	// ReplicationFactor adds or removes the replicas of KafkaTopics whose spec.replicas has changed.
 	ReplicationFactor
-	// RequestedLeaderRebalance is a KafkaRebalance or a Request that only changes leaders.
+	// RequestedLeaderRebalance is a KafkaRebalance or a RequestedRebalance that only changes leaders.
 	RequestedLeaderRebalance
 	// AutoLeaderBalancing changes leaders for the annotation sluice.dev/keep-balanced.
 	AutoLeaderBalancing
@@ -57,8 +57,9 @@ const (
 //   - AutoLeaderBalancing is the exception, and gives way to all: nobody is waiting for it, and other moves invalidate the traffic
 //     that it has measured.
 var priorities = map[Mover]map[Mover]Priority{
-	KafkaRebalance:           {ReplicationFactor: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
-	Scaling:                  {RequestedRebalance: Interrupts, ReplicationFactor: Interrupts, RequestedLeaderRebalance: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
+	KafkaRebalance: {ReplicationFactor: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
+	Scaling: {RequestedRebalance: Interrupts, ReplicationFactor: Interrupts, RequestedLeaderRebalance: Interrupts,
+		AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
 	RequestedRebalance:       {ReplicationFactor: Interrupts, AutoLeaderBalancing: Interrupts, Demotion: RunsBeside},
 	ReplicationFactor:        {AutoLeaderBalancing: Interrupts, RequestedLeaderRebalance: RunsBeside, Demotion: RunsBeside},
 	RequestedLeaderRebalance: {AutoLeaderBalancing: Interrupts, KafkaRebalance: RunsBeside, ReplicationFactor: RunsBeside, Demotion: RunsBeside},

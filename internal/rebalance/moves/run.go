@@ -26,9 +26,9 @@ import (
 //
 //	Plan ──> (the caller stores the plan, and waits for an approval) ──> Move ──> Verify
 //
-//	Move:    Moving, Blocked ──┬──> Moved ──> Verify:  Verifying ──┬──> Succeeded
-//	                           ├──> Failed                         ├──> Incomplete
-//	                           ├──> Lost ──> Plan                  └──> Replanning ──> Plan
+//	Move:    Moving, Blocked ──┬──> MovesEnded ──> Verify:  Verifying ──┬──> Succeeded
+//	                           ├──> Failed                              ├──> Incomplete
+//	                           ├──> PlanLost ──> Plan                   └──> Replanning ──> Plan
 //	                           └──> Stopping ──> Stopped, or Abandoned
 //
 // A plan without steps goes straight to Verify: nothing left to do does not mean that the goal is met.
@@ -162,7 +162,7 @@ type Result struct {
 	Plans int
 	// NothingMoved reports that Replanning follows a plan of which no step could be executed.
 	NothingMoved bool
-	// Err is the cause of the states Blocked, Abandoned and Lost.
+	// Err is the cause of the states Blocked, Abandoned and PlanLost.
 	Err error
 }
 
@@ -201,7 +201,7 @@ func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 // without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
 	unansweredBrokers := snapshot.Unanswered()
-	// brokerWait serves as a timeout here. Settling means "may resolve by itself", and Final is true once all brokers have
+	// brokerWait serves as a timeout here. Settling means "may resolve by itself", and IsFinal is true once all brokers have
 	// answered or the time is up.
 	if !r.brokerWait.IsFinal(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
 		return nil, fmt.Errorf("%w %s", ErrAwaitingReplicaSizes, words.Brokers(unansweredBrokers, words.DefaultListLimit))
@@ -215,7 +215,7 @@ func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*propos
 
 // Engine executes a plan.
 type Engine struct {
-	// RunIteration runs one iteration of the engine, as executor.Executor.RunIteration does: it observes the cluster and makes the next
+	// RunIteration runs one iteration of the engine, as executor.Executor.Turn does: it observes the cluster and makes the next
 	// changes.
 	RunIteration func(context.Context, executor.Settings) (executor.Progress, error)
 	// IsCruiseControl is true if the engine is Cruise Control, which keeps starting reassignments even if Sluice stops
@@ -223,7 +223,7 @@ type Engine struct {
 	IsCruiseControl bool
 }
 
-// Move calls engine.Turn once, and translates its progress into a State. Set settings.Stop to end the plan early. Move also
+// Move calls engine.RunIteration once, and translates its progress into a State. Set settings.Stop to end the plan early. Move also
 // stops a plan that is out of date.
 func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Settings) Result {
 	if r.current == nil {
@@ -265,7 +265,7 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 // resultOfEngineError returns the result after the engine has returned an error. If no stop was requested:
 //
 //   - The state is normally Blocked. The plan loses nothing by waiting for Kafka, so there is no time limit.
-//   - The state is Lost if the stored plan is gone, or was made for another cluster.
+//   - The state is PlanLost if the stored plan is gone, or was made for another cluster.
 //
 // If a stop was requested, somebody is waiting for it:
 //
@@ -301,7 +301,7 @@ func (r *Run) resultOfEngineError(engine Engine, stopRequested bool, err error) 
 // Checker asks Kafka whether a goal is met.
 type Checker func(context.Context, goal.Goal) goal.Verdict
 
-// Verify checks the goal and decides whether to plan again. Call it after the state Moved, or for a plan without steps.
+// Verify checks the goal and decides whether to plan again. Call it after the state MovesEnded, or for a plan without steps.
 func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	e := r.current
 	result := Result{Plans: r.executedPlans}

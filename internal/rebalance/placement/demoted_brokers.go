@@ -11,7 +11,7 @@ import (
 
 // markDemotedLeaders marks the partitions that a demoted broker leads and that another replica can take over, so that
 // replaceLeaders gives them a new leader. This is needed not only in the mode DemoteBrokers, but also whenever the leaders
-// (mode Leaders) or the whole cluster (mode Full) are balanced. Kafka does not know of a demotion, so it keeps making the
+// (mode BalanceLeaders) or the whole cluster (mode Full) are balanced. Kafka does not know of a demotion, so it keeps making the
 // demoted broker a leader in new topics.
 func (p *planner) markDemotedLeaders() {
 	if !p.hasDemoted || p.op.Mode != DemoteBrokers && p.op.Mode != BalanceLeaders && p.op.Mode != Full {
@@ -56,7 +56,7 @@ func (p *planner) isOutOfSync(part *partition, b int32) bool {
 
 // hasOtherEligibleLeader reports whether a partition would still have a replica that may lead after one of its replicas
 // moves to a demoted broker. The partition normally needs two replicas that may lead, because one of them could be the
-// replica that moves. One is enough if the replica that moves is on a broker that is being emptied. The mode ChangeReplicas
+// replica that moves. One is enough if the replica that moves is on a broker that is being emptied. The mode ChangeReplicationFactor
 // moves no replica, so it needs none.
 func (p *planner) hasOtherEligibleLeader(part *partition) bool {
 	eligible := 0

@@ -41,14 +41,14 @@
 // fees only for moves away from that baseline. Rounds repeat until a round changes nothing, so planning again on the result
 // yields an empty plan. Finally, demoted brokers, which should lead no partitions, go to the end of the changed assignments.
 //
-// The other modes use parts of this sequence. RemoveBrokers and Relieve move only the replicas that have to move, and
-// then choose leaders. Leaders, DemoteBrokers and PromoteBrokers only choose leaders. RemoveDisks and ChangeReplicas
+// The other modes use parts of this sequence. RemoveBrokers and RelieveDisks move only the replicas that have to move, and
+// then choose leaders. BalanceLeaders, DemoteBrokers and PromoteBrokers only choose leaders. RemoveDisks and ChangeReplicationFactor
 // place one replica at a time, without sweeps.
 //
 // # Traffic
 //
 // If the partitions have measured traffic, the planner first makes the changes that the operation requires. A search then
-// replaces phase 2 and the balancing in phase 4 (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic.
+// replaces phase 2 and the balancing in phase 4 (traffic_search.go). RelieveDisks, RemoveDisks and ChangeReplicationFactor ignore traffic.
 // The search adds two terms to the cost. The second term is added once for each kind of traffic: all bytes in, bytes in from
 // producers, and bytes out. Each broker has a traffic limit, normally TargetMaxTrafficRatio times the mean, and a weight that grows
 // while the broker exceeds that limit:

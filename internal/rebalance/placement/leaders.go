@@ -23,7 +23,7 @@ func (p *planner) chooseLeaders() (changed, moved bool) {
 	for range maxRounds {
 		// Try to fix each topic, and keep only the topics that are still skewed.
 		skewedTopics = slices.DeleteFunc(skewedTopics, p.tryRemoveLeaderSkew)
-		// Balancing the counts may make it possible to fix a topic that is still skewed. The mode Relieve only frees space
+		// Balancing the counts may make it possible to fix a topic that is still skewed. The mode RelieveDisks only frees space
 		// on full disks, so it does not balance the counts.
 		if p.op.Mode == RelieveDisks || !p.balanceLeaders() || len(skewedTopics) == 0 {
 			break

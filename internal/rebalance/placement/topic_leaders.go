@@ -48,7 +48,7 @@ func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	return leaders >= t.maxLeaders && leaders >= p.topicLeaders(part, part.target[0])
 }
 
-// topicsToSpread returns the topics with leader skew. The mode Relieve only frees space on full disks, so it considers only
+// topicsToSpread returns the topics with leader skew. The mode RelieveDisks only frees space on full disks, so it considers only
 // the topics whose replicas it moves.
 func (p *planner) topicsToSpread() []*topic {
 	var out []*topic

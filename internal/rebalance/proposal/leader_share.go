@@ -21,9 +21,9 @@ type LeaderShare struct {
 	// Achievable is how many partitions the broker could lead if replicas were reordered now, up to the even share. It is
 	// never less than Current.
 	Achievable int
-	// AfterReassignments is what Reachable would be if the reassignments in flight had ended.
+	// AfterReassignments is what Achievable would be if the reassignments in flight had ended.
 	AfterReassignments int
-	// WithoutCordons is what Reachable would be if no replica were on a cordoned or unregistered broker.
+	// WithoutCordons is what Achievable would be if no replica were on a cordoned or unregistered broker.
 	WithoutCordons int
 }
 

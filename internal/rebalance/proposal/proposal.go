@@ -29,7 +29,7 @@ type Proposal struct {
 	// ReassignmentsToCancel are the reassignments in progress that the sluice CLI cancels before it executes the steps. Encode leaves
 	// them out, because they are already canceled when a proposal is stored.
 	ReassignmentsToCancel []Step `json:"replaces,omitempty"`
-	// LeftOut lists the partitions that cannot be changed as requested. Unmet lists the brokers for which the plan does not
+	// LeftOut lists the partitions that cannot be changed as requested. UnmetGoals lists the brokers for which the plan does not
 	// achieve the operation, such as a broker whose disk stays too full. Each entry has the reason.
 	LeftOut    []placement.LeftOut   `json:"leftOut,omitempty"`
 	UnmetGoals []placement.UnmetGoal `json:"unmet,omitempty"`
@@ -95,8 +95,8 @@ type Throttles struct {
 	Replicas map[string]observed.ThrottledReplicas `json:"replicas,omitempty"`
 }
 
-// BrokersWithUnknownThrottles returns the brokers whose replication throttles could not be read, because these brokers did not answer when the
-// cluster was observed. Only a broker itself reports its throttles.
+// BrokersWithUnknownThrottles returns the brokers whose replication throttles could not be read, because these brokers did not
+// answer when the cluster was observed. Only a broker itself reports its throttles.
 func (p *Proposal) BrokersWithUnknownThrottles() []int32 {
 	var out []int32
 	for i := range p.Brokers {
@@ -115,7 +115,8 @@ const (
 )
 
 func (b *Broker) hasAnswered() bool {
-	return b.WhyNoNewReplicas != becauseBrokerIsDown && b.WhyNoNewReplicas != becauseUnregistered && !strings.HasPrefix(b.WhyNoNewReplicas, becauseDiskReadFailed)
+	return b.WhyNoNewReplicas != becauseBrokerIsDown && b.WhyNoNewReplicas != becauseUnregistered &&
+		!strings.HasPrefix(b.WhyNoNewReplicas, becauseDiskReadFailed)
 }
 
 // Bytes returns how many bytes are copied between brokers.

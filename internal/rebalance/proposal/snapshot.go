@@ -43,7 +43,7 @@ type BrokerSnapshot struct {
 	// Excluded means that the caller listed the broker in ObserveOptions.Excluded.
 	Cordoned bool `json:"cordoned,omitempty"`
 	Excluded bool `json:"excluded,omitempty"`
-	// CordonReason explains the cordon or the exclusion, and Remedy says how to end it. Both may be empty.
+	// CordonReason explains the cordon or the exclusion, and CordonRemedy says how to end it. Both may be empty.
 	CordonReason string `json:"why,omitempty"`
 	CordonRemedy string `json:"remedy,omitempty"`
 	// Demoted brokers keep their replicas, and get no leadership.

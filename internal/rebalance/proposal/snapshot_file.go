@@ -256,7 +256,7 @@ func (f *snapshotReader) describeLogDirsProblem(p *PartitionSnapshot) string {
 		return fmt.Sprintf(`"replicas" has %d items and "logDirs" has %d; give each replica an index, or -1`, len(p.Replicas), len(p.LogDirs))
 	}
 	for i, index := range p.LogDirs {
-		// Any index is accepted for a broker whose disks could not be read (Unread). Such a broker may have listed its
+		// Any index is accepted for a broker whose disks could not be read (DiskReadError). Such a broker may have listed its
 		// replicas and then failed another request, which leaves it without log directories in the snapshot.
 		b := f.brokers[p.Replicas[i]]
 		if index < -1 || index >= 0 && (b == nil || b.DiskReadError == "" && int(index) >= len(b.LogDirs)) {

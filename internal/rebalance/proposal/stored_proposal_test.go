@@ -27,7 +27,8 @@ func example() *proposal.Proposal {
 	rate := int64(10_000_000)
 	return &proposal.Proposal{
 		MadeAt: time.Date(2026, 5, 4, 3, 2, 1, 7_000_000, time.UTC), ClusterID: "cluster",
-		Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3}, ExcludedTopics: []string{"x"}, DiskLimit: 0.8, TargetDiskDeviation: 0.1,
+		Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3},
+			ExcludedTopics: []string{"x"}, DiskLimit: 0.8, TargetDiskDeviation: 0.1,
 			Disks: map[int32][]string{1: {"/data/1"}}, Factors: map[string]int16{"y": 3}},
 		Steps: []proposal.Step{
 			{Topic: "a", TopicID: "id-a", Partition: 0, From: []int32{3, 1}, To: []int32{1, 2}, Bytes: 1 << 40},

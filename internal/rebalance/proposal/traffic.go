@@ -27,8 +27,8 @@ type TrafficSummary struct {
 	Measured
 	// HotPartitions lists the partitions that alone have more traffic than one broker should have, the busiest first.
 	HotPartitions []placement.HotPartition `json:"hot,omitempty"`
-	// BusiestToMeanBefore and After hold ratios, not bytes per second: for each kind of traffic, the traffic of the busiest broker divided
-	// by the mean of the brokers. A ratio is zero if there is no traffic of that kind.
+	// BusiestToMeanBefore and BusiestToMeanAfter hold ratios, not bytes per second: for each kind of traffic, the traffic of the
+	// busiest broker divided by the mean of the brokers. A ratio is zero if there is no traffic of that kind.
 	BusiestToMeanBefore placement.Traffic `json:"busiestToMeanBefore"`
 	BusiestToMeanAfter  placement.Traffic `json:"busiestToMeanAfter"`
 }

@@ -14,7 +14,8 @@ func (p *Proposal) rackOfStoppedBrokerWarning() string {
 	var unknown []int32
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Rack == "" && b.WhyNoNewReplicas == becauseBrokerIsDown && slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
+		if b.Rack == "" && b.WhyNoNewReplicas == becauseBrokerIsDown &&
+			slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
 			unknown = append(unknown, b.ID)
 		}
 	}

@@ -33,16 +33,16 @@ type UserPlan struct {
 	// TargetAssignments are the target assignments in the order of the file.
 	TargetAssignments []Target
 	// Reviewed is set if the file is a plan that Sluice printed for review, and is nil for a file in Kafka's format.
-	// Reviewed.Steps[i] is the reassignment that leads to Targets[i].
+	// Reviewed.Steps[i] is the reassignment that leads to TargetAssignments[i].
 	Reviewed *Proposal
 	// Generated reports that the file is the output of kafka-reassign-partitions --generate. That output has the current
-	// and the proposed assignment, and Targets holds the proposed one.
+	// and the proposed assignment, and TargetAssignments holds the proposed one.
 	Generated bool
-	// Lines holds, for each entry of Targets, the line of the file on which it begins.
+	// Lines holds, for each entry of TargetAssignments, the line of the file on which it begins.
 	Lines []int
 }
 
-// Operation returns the operation of a reviewed plan, or the mode Assigned for a file in Kafka's format.
+// Operation returns the operation of a reviewed plan, or the mode UserAssignment for a file in Kafka's format.
 func (g *UserPlan) Operation() placement.Operation {
 	if g.Reviewed != nil {
 		return g.Reviewed.Operation

@@ -87,7 +87,7 @@ func (c *planCheck) disksOverLimit() (out []fullDisk) {
 // unmetGoals returns the brokers for which a reviewed plan, one that Sluice printed earlier, misses its goal, each with the
 // reason. Normally these are just the entries under "unmet" in the plan file.
 //
-// A plan in the mode Relieve should bring all disks below the limit, so the brokers whose disks would stay above it are
+// A plan in the mode RelieveDisks should bring all disks below the limit, so the brokers whose disks would stay above it are
 // added. That check is skipped if the plan has steps and all of them are done, because deleted replicas occupy the disks for
 // another minute (file.delete.delay.ms).
 func (c *planCheck) unmetGoals(stepsLeft int) []placement.UnmetGoal {

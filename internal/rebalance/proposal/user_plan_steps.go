@@ -20,7 +20,7 @@ import (
 type Limits struct {
 	// Disk is the fraction of a disk that may be used. If it is zero, the plan's own limit or the default applies.
 	Disk float64
-	// MinInSync is min.insync.replicas by topic. It has to cover only the topics that Given.TopicsLosingReplicas returns.
+	// MinInSync is min.insync.replicas by topic. It has to cover only the topics that UserPlan.TopicsLosingReplicas returns.
 	MinInSync map[string]int
 }
 
@@ -150,7 +150,7 @@ func newPlanCheck(g *UserPlan, s *Snapshot, limits Limits) *planCheck {
 	return c
 }
 
-// remainingStep returns the step that is still needed to reach Targets[i], or nil if the partition is there already. why is
+// remainingStep returns the step that is still needed to reach TargetAssignments[i], or nil if the partition is there already. why is
 // set if the step cannot be done.
 func (c *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
 	t := &c.TargetAssignments[i]

@@ -12,7 +12,7 @@ import (
 )
 
 // ChangeReplicas requests new replication factors for topics. It observes the cluster once for all topics, and records the
-// changes that are possible. It does not change any replicas itself; Engine.RunIteration does that, one iteration per call.
+// changes that are possible. It does not change any replicas itself; Engine.Turn does that, one iteration per call.
 //
 // A topic that already has its factor, or is already being changed to it, needs no planning, so the brokers' disks are not
 // read for it. The result has an entry for every topic. The error is set only if the call failed for all topics.
@@ -63,7 +63,7 @@ func (e *Engine) addTopic(c *changeReplicasCall, name string, observation observ
 }
 
 // acceptRequests records a request in e.requests for each topic that can be changed. Unless the cluster uses Cruise Control,
-// it makes a trial plan to find those topics. That plan is discarded; Engine.RunIteration plans again when it executes the requests.
+// it makes a trial plan to find those topics. That plan is discarded; Engine.Turn plans again when it executes the requests.
 func (e *Engine) acceptRequests(ctx context.Context, c *changeReplicasCall) error {
 	observed.SortPartitions(c.partitionsToPlan)
 	input, err := e.readPlanInput(ctx, topicSubset{e.kafka, c.partitionsToPlan})
@@ -92,7 +92,7 @@ func (e *Engine) acceptRequests(ctx context.Context, c *changeReplicasCall) erro
 			newRequests[s.Topic] = r
 		}
 		c.changingPartitions[s.Topic]++
-		// A request that has to remove replicas gets an empty replicaRemoval, in which Engine.RunIteration tracks that work.
+		// A request that has to remove replicas gets an empty replicaRemoval, in which Engine.Turn tracks that work.
 		if !onlyRemovesReplicas(s) {
 			r.addsReplicas = true
 		} else if r.replicaRemoval == nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// This file has Engine.RunIteration, which the owner of the Engine calls repeatedly to take the changes of replication factors a
+// This file has Engine.Turn, which the owner of the Engine calls repeatedly to take the changes of replication factors a
 // little further. A request is the desired replication factor of one topic, and is open until it has ended or expired. Many
 // requests are executed together as a batch, by one of two backends: Sluice itself (the builtin engine) or Cruise Control. The
 // Engine works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.

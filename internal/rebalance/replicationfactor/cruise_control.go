@@ -23,7 +23,7 @@ import (
 
 // If a cluster uses Cruise Control, the Engine delegates the changes of replication factors to Cruise Control. The Engine keeps
 // a request for each topic that should change, which is open until it has ended or expired. It combines several requests into a
-// batch, which becomes one task of Cruise Control. Each iteration of the Engine (a call of Engine.RunIteration) starts or polls that
+// batch, which becomes one task of Cruise Control. Each iteration of the Engine (a call of Engine.Turn) starts or polls that
 // task.
 
 const (
@@ -65,7 +65,7 @@ const (
 	notSentYet      = false
 )
 
-// setCurrentBatch makes batch the one that Engine.RunIteration works on. begun says whether Cruise Control may already have received
+// setCurrentBatch makes batch the one that Engine.Turn works on. begun says whether Cruise Control may already have received
 // the batch. The caller holds e.mu.
 func (e *Engine) setCurrentBatch(batch *cruiseControlBatch, begun bool) {
 	batch.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(batch.At),

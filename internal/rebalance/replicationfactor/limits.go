@@ -77,7 +77,7 @@ func (e *Engine) refreshSettings(ctx context.Context) {
 func addCordons(s *proposal.Snapshot, cordons moves.ClosedBrokers) {
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		if c := cordons[b.ID]; c != moves.NotClosed { // the zero value, Open, means that the broker may get replicas
+		if c := cordons[b.ID]; c != moves.NotClosed { // the zero value, NotClosed, means that the broker may get replicas
 			b.Cordoned = true
 			b.CordonReason, b.CordonRemedy = c.Describe()
 		}

@@ -17,7 +17,7 @@ const (
 	lockYieldDuration = time.Minute
 )
 
-// unlockIfDone releases the lock at the end of Engine.RunIteration, unless replication factors are still being changed.
+// unlockIfDone releases the lock at the end of Engine.Turn, unless replication factors are still being changed.
 //
 // There is one exception. An Engine that is interrupted tries to cancel its reassignments first. If that times out because
 // Kafka or Cruise Control does not answer, the Engine releases the lock anyway. The changes stay stored, and continue when the

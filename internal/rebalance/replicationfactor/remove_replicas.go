@@ -14,14 +14,14 @@ import (
 
 // This file lowers replication factors. Removing a replica copies nothing but destroys data, so the Engine checks each removal
 // against Kafka right before it sends the new assignment. A request is the desired replication factor of one topic, and is open
-// until it has ended or expired. A step is the planned change of one partition. Each call of Engine.RunIteration is one iteration of
+// until it has ended or expired. A step is the planned change of one partition. Each call of Engine.Turn is one iteration of
 // the Engine's work.
 
 // maxRemovalRetryInterval is the longest time between two checks of a removal that is held back.
 const maxRemovalRetryInterval = time.Minute
 
 // replicaRemoval tracks the deletion of replicas for one request. Unlike a plan that adds replicas, a removal is neither stored
-// nor given to package executor. Each target assignment is chosen and sent within one call of Engine.RunIteration. So an outdated
+// nor given to package executor. Each target assignment is chosen and sent within one call of Engine.Turn. So an outdated
 // assignment is never sent after the user has reverted the change or a broker has died.
 type replicaRemoval struct {
 	// dueAt is the time of the next check. waitMessage says why the last check held the removal back.
@@ -64,7 +64,7 @@ func (r *replicaRemoval) whyPostponed(check *secondReading, s *proposal.Step, no
 
 func onlyRemovesReplicas(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
 
-// removalBatch holds the requests whose removals are due in one call of Engine.RunIteration, and what is decided for their partitions.
+// removalBatch holds the requests whose removals are due in one call of Engine.Turn, and what is decided for their partitions.
 // All its maps are keyed by topic.
 type removalBatch struct {
 	requests map[string]*request

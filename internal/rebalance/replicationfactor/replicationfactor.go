@@ -120,7 +120,7 @@ type Options struct {
 	// Locks keeps this Engine and the rebalances of this process from moving replicas at the same time. If it is nil, the
 	// Engine uses locks that it shares with nobody.
 	Locks *moves.Locks
-	// ReportStalledReplicas, if set, is called at the end of Engine.RunIteration with the number of new replicas that make no progress.
+	// ReportStalledReplicas, if set, is called at the end of Engine.Turn with the number of new replicas that make no progress.
 	ReportStalledReplicas func(copies int)
 	// OnIncompleteCleanup, if set, is called with a message about throttles or reassignments that a batch could not clean up. The
 	// message cannot go into the status of a KafkaTopic, because the batch's KafkaTopics may have been deleted.

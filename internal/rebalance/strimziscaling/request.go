@@ -23,7 +23,7 @@ type Request struct {
 	// State is one of requestStates, and Message explains the state to users.
 	State   apiv1.RebalanceState
 	Message string
-	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. Among
+	// ID is the ID with which a user approves the proposal, and Table is the proposal as text for the user to review. PlannedForBrokers
 	// has the IDs of the brokers that the proposal was planned for: all brokers of the node pools at that time, except those
 	// that were being removed.
 	ID, Table         string

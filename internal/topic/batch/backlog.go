@@ -13,7 +13,7 @@ type backlog[K comparable] struct {
 	queuedAt time.Time
 }
 
-// AddAll queues a large number of keys with the priority Resync, and takes ownership of the slice. If Add is called for a key
+// AddAll queues a large number of keys with PriorityResync, and takes ownership of the slice. If Add is called for a key
 // that is still in the backlog, that key may be handed out twice.
 func (q *Queue[K]) AddAll(keys []K) {
 	q.mu.Lock()

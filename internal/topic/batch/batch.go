@@ -81,7 +81,7 @@ func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 	}
 }
 
-// Add queues keys. A key that is already queued keeps its position, unless p raises its priority. The priority Change also ends
+// Add queues keys. A key that is already queued keeps its position, unless p raises its priority. PriorityChange also ends
 // a key's delay. A key in flight is handed out again after its batch is done.
 func (q *Queue[K]) Add(p Priority, keys ...K) {
 	if len(keys) == 0 {

@@ -42,8 +42,8 @@ func (l *readyList[K]) link(prev, next *item[K]) {
 	}
 }
 
-// readyLists has one list for each Priority, and is indexed by it. There are two priorities: Change (0), which is more urgent,
-// and Resync (1).
+// readyLists has one list for each Priority, and is indexed by it. There are two priorities: PriorityChange (0), which is more urgent,
+// and PriorityResync (1).
 type readyLists[K comparable] [PriorityResync + 1]readyList[K]
 
 func (l *readyLists[K]) len() int { return l[PriorityChange].len + l[PriorityResync].len }

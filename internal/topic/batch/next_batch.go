@@ -144,13 +144,13 @@ func (q *Queue[K]) shrinkItemMap(maxSize int) {
 	}
 }
 
-// resyncShareDivisor limits the keys of the priority Resync in a batch that also has keys of the priority Change. For example,
+// resyncShareDivisor limits the keys with PriorityResync in a batch that also has keys with PriorityChange. For example,
 // with a MaxSize of 100, a batch with 3 changed keys takes at most 10 resync keys. The resync thus makes progress, but a change
 // does not have to wait for a whole batch of resync keys to be processed.
 const resyncShareDivisor = 10
 
-// sizeLimit returns how many keys the batch being formed may have. changeKeys is the number of its keys with the priority
-// Change. The limit is maxSize, unless the batch has such keys and the next ready key is a resync key: see resyncShareDivisor.
+// sizeLimit returns how many keys the batch being formed may have. changeKeys is the number of its keys with
+// PriorityChange. The limit is maxSize, unless the batch has such keys and the next ready key is a resync key: see resyncShareDivisor.
 func (q *Queue[K]) sizeLimit(changeKeys, maxSize int) int {
 	if changeKeys == 0 || q.ready.first().priority == PriorityChange {
 		return maxSize

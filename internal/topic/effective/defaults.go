@@ -101,9 +101,9 @@ func DefaultsAfterUpdate(running Values, old, kafka *apiv1.Kafka) Values {
 	}
 }
 
-// DefaultsAfterUpdateWithOverrides predicts the defaults after an update as DefaultsAfterUpdate does, but assumes that dynamic broker configs outlast
-// the update. If a running default differs from the old manifest, a dynamic broker config is taken to be the cause. That config
-// would override the new manifest too, so the running value is returned.
+// DefaultsAfterUpdateWithOverrides predicts the defaults after an update as DefaultsAfterUpdate does, but assumes that dynamic
+// broker configs outlast the update. If a running default differs from the old manifest, a dynamic broker config is taken to be the
+// cause. That config would override the new manifest too, so the running value is returned.
 //
 // For example, the brokers report a retention of 30 days, and the manifest changes from 7 days to 1 day. DefaultsAfterUpdate predicts
 // 1 day, and DefaultsAfterUpdateWithOverrides predicts 30 days.

@@ -14,7 +14,7 @@ import (
 type Cluster struct {
 	// Defaults are the values that a topic inherits for the configs that it does not set.
 	Defaults Values
-	// Operator applies the cluster's KafkaTopics: Sluice, Strimzi, or Nobody if no operator is known to do so.
+	// Operator applies the cluster's KafkaTopics: Sluice, Strimzi, or NoKnownOperator if no operator is known to do so.
 	Operator Operator
 	// Alterable are the configs that Sluice may change.
 	Alterable topicplan.Alterable
@@ -114,9 +114,9 @@ func ValuesFromKafka(configs observed.TopicConfigs) Values {
 	}
 }
 
-// DefaultsByBrokerGroup has the topic defaults of a running cluster, with one element for each group of brokers that have the same defaults.
-// Normally there is only one group. Each broker applies its own defaults to its replicas, so a config change is harmless only
-// if it is harmless in every group.
+// DefaultsByBrokerGroup has the topic defaults of a running cluster, with one element for each group of brokers that have the same
+// defaults. Normally there is only one group. Each broker applies its own defaults to its replicas, so a config change is harmless
+// only if it is harmless in every group.
 type DefaultsByBrokerGroup []Values
 
 // TopicValuesOnGroup returns the values of a topic on the group of brokers b[i]. configs is Kafka's description of the topic, whose

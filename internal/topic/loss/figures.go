@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Impact say how many records and bytes a config change or a topic deletion would delete, and which consumer groups are
-// affected. They are part of the JSON output of `sluice validate`.
+// Impact says how many records and bytes a config change or a topic deletion would delete, and which consumer groups are
+// affected. It is part of the JSON output of `sluice validate`.
 type Impact struct {
 	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
 	Records *Amount `json:"records,omitempty"`
@@ -49,10 +49,10 @@ type Unknown struct {
 	Reason string     `json:"reason"`
 }
 
-// ImpactPart names a part of Figures that can be unknown.
+// ImpactPart names a part of an Impact that can be unknown.
 type ImpactPart string
 
-// Values of Figure. PartLastWrite stands for NewestRecord and BeingWritten. PartTopics means that some topics could not be
+// Values of ImpactPart. PartLastWrite stands for NewestRecord and BeingWritten. PartTopics means that some topics could not be
 // checked.
 const (
 	PartAll       ImpactPart = "all"

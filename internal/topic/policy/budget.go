@@ -52,12 +52,12 @@ func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) BudgetShare {
 // their charges counts: resources with 6 and 12 partitions add 12 to the total. The zero Ledger is empty.
 type Ledger struct {
 	total int64
-	// charges maps the name of each resource to its charge. resources maps each Charge.Topic to the names of its resources.
+	// charges maps the name of each resource to its charge. resources maps each BudgetShare.Topic to the names of its resources.
 	charges   map[string]BudgetShare
 	resources map[string][]string
 }
 
-// Set replaces the charge of a resource. The zero Charge removes the resource.
+// Set replaces the charge of a resource. The zero BudgetShare removes the resource.
 func (l *Ledger) Set(resource string, c BudgetShare) {
 	old := l.charges[resource]
 	if c == old {
@@ -90,7 +90,7 @@ type Usage struct {
 	SameTopic, OtherTopics int64
 }
 
-// Without returns how much of the budget is used without the named resource, which is being checked. topic is the Charge.Topic
+// Without returns how much of the budget is used without the named resource, which is being checked. topic is the BudgetShare.Topic
 // that the resource has after its creation or update. l may be nil.
 func (l *Ledger) Without(resource, topic string) Usage {
 	if l == nil {

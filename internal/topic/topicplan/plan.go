@@ -63,7 +63,7 @@ func (p Plan) Empty() bool {
 	return !p.Create && p.GrowTo == 0 && len(p.Ops) == 0 && len(p.ExplicitDefaultOps) == 0 && p.StaleReason == ""
 }
 
-// RequireSetOnTopic moves the named configs from Defaults to Ops, so that the topic is ready only when they are set.
+// RequireSetOnTopic moves the named configs from ExplicitDefaultOps to Ops, so that the topic is ready only when they are set.
 func (p *Plan) RequireSetOnTopic(configNames []string) {
 	p.ExplicitDefaultOps = slices.DeleteFunc(p.ExplicitDefaultOps, func(op ConfigOp) bool {
 		required := slices.Contains(configNames, op.Name)

@@ -155,13 +155,15 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 		},
 		"after the third time the value is Kafka's, and is warned of": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
-			want:         Plan{EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
+			want: Plan{EarlierWrites: Writes{"retention.ms": {Value: "1",
+				At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"but it is tried again within the hour": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 900}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1",
+				At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 900}}},
 			want: Plan{
 				Ops:           []ConfigOp{{Name: "retention.ms", Value: "1"}},
 				EarlierWrites: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 900}},
@@ -170,18 +172,21 @@ func TestPlanListsTheChangesThatMakeATopicMatchItsSpec(t *testing.T) {
 		},
 		"an option that somebody changed since is set again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("3", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
-			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1",
+				At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
+			want: Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"and so is one whose write was shown": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), SeenInKafka: true, ValueAfterWrite: "2", IneffectiveCount: 2}}},
-			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1",
+				At: now.Add(-time.Minute), SeenInKafka: true, ValueAfterWrite: "2", IneffectiveCount: 2}}},
+			want: Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"a removal that never shows is warned of too": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
-			want:         Plan{EarlierWrites: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), ValueAfterWrite: "2", IneffectiveCount: 2}}},
+			want: Plan{EarlierWrites: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute),
+				ResultKnown: true, ValueAfterWrite: "2", IneffectiveCount: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an old write that is no longer desired is forgotten": {

@@ -30,15 +30,16 @@ type RecentWrites struct {
 	ID string
 	// Partitions is the topic's partition count after that write.
 	Partitions int32
-	// PartitionCountAtRefusal is the partition count that the topic had when Kafka refused to add partitions, and AddPartitionsError is Kafka's
-	// error message. They are zero and empty if there was no refusal.
+	// PartitionCountAtRefusal is the partition count that the topic had when Kafka refused to add partitions, and
+	// AddPartitionsError is Kafka's error message. They are zero and empty if there was no refusal.
 	PartitionCountAtRefusal int32
 	AddPartitionsError      string
 	// AlreadyExistsError is Kafka's error message if it refused to create the topic because the topic already exists.
 	AlreadyExistsError string
 	// Writes has the config writes that are recent, or whose values Kafka does not show.
 	Writes Writes
-	// StartedReplicasChange is a replication factor change that started at ReplicasChangeStartedAt. It is kept until it appears in the resource's status.
+	// StartedReplicasChange is a replication factor change that started at ReplicasChangeStartedAt. It is kept until it appears in
+	// the resource's status.
 	StartedReplicasChange   *apiv1.ReplicasChange
 	ReplicasChangeStartedAt time.Time
 }
@@ -68,8 +69,8 @@ func (r *RecentWrites) SetLastWrite(config string, w Write) {
 // begunChangeLifetime is how long a started replication factor change is remembered if it cannot be written to the status.
 const begunChangeLifetime = time.Hour
 
-// CurrentReplicasChange returns the current replication factor change: Begun if the status does not show it yet, and otherwise
-// status.replicasChange.
+// CurrentReplicasChange returns the current replication factor change: StartedReplicasChange if the status does not show it yet,
+// and otherwise status.replicasChange.
 func (r RecentWrites) CurrentReplicasChange(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 	if r.StartedReplicasChange != nil {
 		return r.StartedReplicasChange
@@ -106,10 +107,11 @@ type Write struct {
 	Refused bool
 	// SeenInKafka is set once Kafka has shown the written value. A different value after that was written by another client.
 	SeenInKafka bool
-	// ResultKnown is set once the result of the write is known. Left is the value that Kafka showed after the write.
+	// ResultKnown is set once the result of the write is known. ValueAfterWrite is the value that Kafka showed after the write.
 	ResultKnown     bool
 	ValueAfterWrite string
-	// IneffectiveCount counts the consecutive writes that had no effect: Kafka accepted them, but then showed Left instead of Value.
+	// IneffectiveCount counts the consecutive writes that had no effect: Kafka accepted them, but then showed ValueAfterWrite
+	// instead of Value.
 	IneffectiveCount int
 }
 

@@ -67,7 +67,7 @@ type ReplicasInput struct {
 	// Desired is the desired replication factor, or BrokerDefault.
 	Desired  int16
 	Observed *Observed
-	// HasEngine reports whether the cluster has an engine. If it has none, NoEngine explains that to the user.
+	// HasEngine reports whether the cluster has an engine. If it has none, NoEngineMessage explains that to the user.
 	HasEngine       bool
 	NoEngineMessage string
 	// Progress is the engine's progress on the change in Current. The caller must ask for it before describing the topic, so that

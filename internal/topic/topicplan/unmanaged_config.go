@@ -128,8 +128,8 @@ func AnnotationForPreservedConfigs(t *apiv1.KafkaTopic) string {
 	return apiv1.AnnotationUnmanagedConfig
 }
 
-// PreserveExtraConfigs preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to reset
-// them. It updates d as if the annotation already listed these configs, and returns their names, which the caller adds to it.
+// PreserveExtraConfigs preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to
+// reset them. It updates d as if the annotation already listed these configs, and returns their names, which the caller adds to it.
 func (d *Desired) PreserveExtraConfigs(observed *Observed, annotation string) ConfigsToPreserve {
 	names := d.configsToRemove(observed)
 	slices.Sort(names)

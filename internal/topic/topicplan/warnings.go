@@ -68,7 +68,7 @@ type TopicOwnership struct {
 	Recreated *Problem
 }
 
-// UpdatedPersistentWarnings returns the Notices of a resource, updated with a new observation of its topic.
+// UpdatedPersistentWarnings returns the PersistentWarnings of a resource, updated with a new observation of its topic.
 func UpdatedPersistentWarnings(t *apiv1.KafkaTopic, desired Desired, observed *Observed, f TopicOwnership, now time.Time) []Problem {
 	var keptConfigWarnings, recreated []Problem
 	for _, n := range PersistentWarnings(t, now) {

@@ -85,7 +85,7 @@ func warnForEachEntry(check func(input, entry) string) func(input) []rule.Findin
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
 				// The value of a misspelled key may contain a password, so the finding does not show it. The real value goes
-				// into Element, which is never shown and only serves to notice that an update has changed the value.
+				// into DedupKey, which is never shown and only serves to notice that an update has changed the value.
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.DedupKey = f.Path.String() + "=" + e.value
 				if e.value != "" { // an empty value counts as not given: it may be the null with which a patch removes a key

@@ -58,7 +58,7 @@ func checkAnnotationFormats(in input) []rule.Finding {
 	return found
 }
 
-// warnAboutAnnotation returns a warning about an annotation. Path is shown to the user. Element is the key that matches the
+// warnAboutAnnotation returns a warning about an annotation. Path is shown to the user. DedupKey is the key that matches the
 // warning with the same warning for the old object, so that an update does not repeat it.
 func (in input) warnAboutAnnotation(annotation, message string) []rule.Finding {
 	return []rule.Finding{{Path: rule.AnnotationPath(annotation), DedupKey: annotation, Value: cmp.Or(in.meta.Annotations[annotation], `""`), Message: message}}

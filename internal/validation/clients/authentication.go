@@ -15,7 +15,8 @@ var authentication = rule.Rule[input]{
 	Check:   checkAuthentication,
 }
 
-var passwordFields = untyped.FieldRules{RequiredFields: []string{"username", "passwordSecret"}, FieldsWithoutEffect: []string{"certificateAndKey", "config", "sasl"}}
+var passwordFields = untyped.FieldRules{RequiredFields: []string{"username", "passwordSecret"},
+	FieldsWithoutEffect: []string{"certificateAndKey", "config", "sasl"}}
 
 // fieldsByAuthType lists, for each authentication type, the fields that Strimzi requires and the fields that it ignores
 // (AuthenticationUtils in Strimzi).

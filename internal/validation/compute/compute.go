@@ -19,8 +19,8 @@ type Container struct {
 	Path       *field.Path           `json:"-"`
 	Resources  *apiextensionsv1.JSON `json:"resources"`
 	JVMOptions *apiv1.JVMOptions     `json:"jvmOptions"`
-	// OnlyWarnOnZeroCPUOrMemory makes a CPU or memory amount of zero a warning instead of a refusal. Current Strimzi releases reject zero, but
-	// Kubernetes accepts it, so set this field if Sluice or an older Strimzi may run the container.
+	// OnlyWarnOnZeroCPUOrMemory makes a CPU or memory amount of zero a warning instead of a refusal. Current Strimzi releases
+	// reject zero, but Kubernetes accepts it, so set this field if Sluice or an older Strimzi may run the container.
 	OnlyWarnOnZeroCPUOrMemory bool `json:"-"`
 }
 

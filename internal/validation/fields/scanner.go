@@ -10,8 +10,8 @@ import (
 )
 
 // Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It returns false
-// if in doubt, for example for a name with an escape such as "\u0061". Check and Violations then find out what, if anything, is
-// wrong.
+// if in doubt, for example for a name with an escape such as "\u0061". FindUnknown and FindInvalidValues then find out what, if
+// anything, is wrong.
 //
 // Conforms is the fast path that runs for every admission request. It reads the object only once, and allocates only for the
 // few small objects that have CEL rules.

@@ -69,7 +69,7 @@ func (in input) warnAboutConnection(annotations []string, shouldReport func(admi
 	if problem == nil || !shouldReport(problem.Cause) {
 		return nil
 	}
-	// On an update, a finding is dropped if the old Kafka has a finding with the same Element and Value. Element therefore
+	// On an update, a finding is dropped if the old Kafka has a finding with the same DedupKey and Value. DedupKey therefore
 	// lists all the annotations, so that adding another one causes the warning again.
 	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), DedupKey: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}
 }

@@ -13,7 +13,7 @@ import (
 // This file has the rules for these annotations.
 
 // redactedValue is shown in a finding instead of an annotation value that may contain a password. The real value goes into the
-// finding's Element, which is never printed, and only serves to tell whether an update has changed the value.
+// finding's DedupKey, which is never printed, and only serves to tell whether an update has changed the value.
 const redactedValue = "(not shown)"
 
 func (in input) cruiseControlURL() string {

@@ -53,7 +53,8 @@ func checkDemoteBrokers(in input) []rule.Finding {
 	case demoted.IsSuperset(known): // the annotation lists every broker of the cluster
 		return in.demoteFinding(rule.Warn, "these are all brokers, so none can take over their leadership: leave some out")
 	case !known.IsSuperset(demoted):
-		return in.demoteFinding(rule.Warn, fmt.Sprintf("there is no %s: correct the list", words.Brokers(sets.List(demoted.Difference(known)), words.DefaultListLimit)))
+		return in.demoteFinding(rule.Warn, fmt.Sprintf("there is no %s: correct the list",
+			words.Brokers(sets.List(demoted.Difference(known)), words.DefaultListLimit)))
 	}
 	return nil
 }

@@ -72,7 +72,8 @@ func checkListenerClass(in input) []rule.Finding {
 		delete(byName, l.Name) // check each name once; the rule kafka-listener-duplicate refuses a repeated name
 		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*oldListener).Class) {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), DedupKey: l.Name, Value: ptr.Deref(class, "removed"), ShowAsForbiddenField: true,
+				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), DedupKey: l.Name,
+				Value: ptr.Deref(class, "removed"), ShowAsForbiddenField: true,
 				Message: "Kubernetes cannot change the class of a load balancer: keep the class, or " + secondListenerAdvice,
 			})
 		}

@@ -163,7 +163,8 @@ func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r bro
 			words.NounWithNames("ID", r.UnknownBrokerIDs, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs)
 	}
 	if len(r.Repeated) > 0 {
-		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries", words.Brokers(r.Repeated, words.DefaultListLimit))
+		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries",
+			words.Brokers(r.Repeated, words.DefaultListLimit))
 	}
 	return found
 }

@@ -20,7 +20,7 @@ func (v Versions) LacksConfig(catalog configCatalog, name string) bool {
 	})
 }
 
-// ExplainUnknown returns the message for an unknown config name. fix is the result of Fix, and may be empty.
+// ExplainUnknown returns the message for an unknown config name. fix is the result of AdviceForUnknownName, and may be empty.
 func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string {
 	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name",
 		v.versionsForConfigNames[len(v.versionsForConfigNames)-1], v.versionsForConfigNames[0], catalog.kind)
@@ -37,8 +37,8 @@ func (v Versions) ExplainUnknown(catalog configCatalog, name, fix string) string
 	return text + ": " + fix
 }
 
-// AdviceForUnknownName returns advice such as "write retention.ms" for a config name that is not in catalog, or an empty string if no name is
-// similar. otherCatalog has the configs that the user may have used by mistake, such as the broker configs for a topic.
+// AdviceForUnknownName returns advice such as "write retention.ms" for a config name that is not in catalog, or an empty string if
+// no name is similar. otherCatalog has the configs that the user may have used by mistake, such as the broker configs for a topic.
 func AdviceForUnknownName(catalog, otherCatalog configCatalog, name string) string {
 	switch suggestion, certain := SuggestName(catalog, otherCatalog, name); {
 	case suggestion == "":

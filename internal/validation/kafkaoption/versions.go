@@ -27,7 +27,8 @@ var (
 type Versions struct {
 	// SpecifiedVersion is the version that the object's Kafka specifies, or empty if that is unknown.
 	SpecifiedVersion string
-	// MayBeUnknownVersion reports that the Kafka version may be one that Sluice does not know. An unknown config name may then still be valid.
+	// MayBeUnknownVersion reports that the Kafka version may be one that Sluice does not know. An unknown config name may then
+	// still be valid.
 	MayBeUnknownVersion bool
 	// Config values are checked against versionsForConfigValues, and config names are looked up in versionsForConfigNames.
 	versionsForConfigValues, versionsForConfigNames []string

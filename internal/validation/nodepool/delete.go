@@ -159,7 +159,7 @@ func (in input) describeReplicasAtRisk() string {
 
 // replicasOn returns how many replicas a node held when the operator last observed Kafka. isCurrent reports that this number
 // can be relied on, which requires all of the following:
-//   - Sluice runs the cluster. Only then is related.Observed set, whereas related.Facts also covers Strimzi clusters.
+//   - Sluice runs the cluster. Only then is related.SluiceClusterFacts set, whereas related.Facts also covers Strimzi clusters.
 //   - Kafka still answers the operator.
 //   - The broker's replicas were counted, or the node is not registered as a broker.
 func (in input) replicasOn(id int32) (count int64, isCurrent bool) {

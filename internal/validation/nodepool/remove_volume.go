@@ -12,8 +12,8 @@ import (
 )
 
 // This file has the rules for an update that removes JBOD volumes. They use the replica counts that the operator last observed
-// in Kafka, which related.Facts returns. The counts come from related.Observed if Sluice runs the cluster, and from
-// related.Monitored if Strimzi runs it.
+// in Kafka, which related.Facts returns. The counts come from related.SluiceClusterFacts if Sluice runs the cluster, and from
+// related.StrimziClusterFacts if Strimzi runs it.
 
 // removedVolumes returns the JBOD volumes that this update removes, and the number of volumes that it keeps. It returns nothing
 // if the storage type changes, which another rule refuses.

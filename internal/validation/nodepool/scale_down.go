@@ -20,7 +20,7 @@ import (
 // This file has the rules for an update that removes brokers, either by lowering spec.replicas or by removing the broker role.
 // The rules use the cluster's "facts": the brokers, replica counts and sizes that the operator last observed in Kafka.
 // in.related, which has what is known about the pool's cluster, provides the facts. Its method Facts returns them whether
-// Sluice or Strimzi runs the cluster. Its field Observed has the same facts, but only if Sluice runs the cluster.
+// Sluice or Strimzi runs the cluster. Its field SluiceClusterFacts has the same facts, but only if Sluice runs the cluster.
 
 // assignNodeIDs returns all known pools of the cluster, and the node IDs that each pool has after this update.
 func (in input) assignNodeIDs() (pools []*apiv1.KafkaNodePool, idsByPool map[string]nodepool.Assignment) {

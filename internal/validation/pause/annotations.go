@@ -20,7 +20,8 @@ var rules = []rule.Rule[map[string]string]{{
 
 // AllowedValues lists the allowed values of strimzi.io/pause-reconciliation, and says what effect any other value has. It is exported
 // for package topic, which checks this annotation together with the other annotations of a KafkaTopic.
-var AllowedValues = rule.EnumAnnotation{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, EffectIfInvalid: "reconciliation is not paused"}
+var AllowedValues = rule.EnumAnnotation{Annotation: apiv1.AnnotationPauseReconciliation,
+	Values: rule.TrueOrFalse, EffectIfInvalid: "reconciliation is not paused"}
 
 // Check returns the findings for the annotations of a resource.
 func Check(annotations map[string]string) []rule.Finding { return rule.Run(rules, annotations) }

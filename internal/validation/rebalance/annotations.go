@@ -61,7 +61,7 @@ func checkRelieveDisksInWrongMode(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		// An update is refused only for new findings. With the mode as Element, a change to another wrong mode counts as new.
+		// An update is refused only for new findings. With the mode as DedupKey, a change to another wrong mode counts as new.
 		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), DedupKey: in.mode(),
 		// The advice is to remove either the annotation or spec.mode, which defaults to full.
 		Message: fmt.Sprintf("works only in mode full: remove the annotation, or spec.mode: %s", in.mode()),

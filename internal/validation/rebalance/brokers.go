@@ -43,7 +43,7 @@ func checkBrokersIgnored(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		// An update repeats a warning only if Element or Value changes. Value is a fixed word, so editing the ignored list does
+		// An update repeats a warning only if DedupKey or Value changes. Value is a fixed word, so editing the ignored list does
 		// not repeat this warning.
 		Path: field.NewPath("spec", "brokers"), DedupKey: in.mode(), Value: "ignored",
 		Message: fmt.Sprintf("mode full rebalances all brokers and ignores this list: remove it, or set the mode to %s or %s",
@@ -94,7 +94,7 @@ var tooFewBrokersRemain = rule.Rule[input]{
 }
 
 func checkTooFewBrokersRemain(in input) []rule.Finding {
-	// Observed is the state that the operator last saw in Kafka. It is set only if Sluice runs the cluster.
+	// SluiceClusterFacts is the state that the operator last saw in Kafka. It is set only if Sluice runs the cluster.
 	observed := in.related.SluiceClusterFacts
 	if in.mode() != apiv1.ModeRemoveBrokers || observed == nil || observed.HighestFactor == nil {
 		return nil

@@ -40,7 +40,8 @@ var trafficIgnored = rule.Rule[input]{
 	Check:   checkTrafficIgnored,
 }
 
-var trafficChoice = []rule.EnumAnnotation{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, EffectIfInvalid: "the annotations of the Kafka apply"}}
+var trafficChoice = []rule.EnumAnnotation{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse,
+	EffectIfInvalid: "the annotations of the Kafka apply"}}
 
 // checkTrafficIgnored warns if sluice.dev/traffic is invalid or has no effect. The annotation says whether Sluice's built-in
 // planner also balances the brokers' traffic, and overrides the annotation of the same name on the Kafka.

@@ -33,12 +33,12 @@ type Finding struct {
 	Value string
 	// Message says why it is a fault and what to write instead.
 	Message string
-	// ShowAsForbiddenField gives the field error the type ShowAsForbiddenField, which shows no value, instead of the type Invalid. Set it if the
+	// ShowAsForbiddenField gives the field error the type Forbidden, which shows no value, instead of the type Invalid. Set it if the
 	// field or the change is not allowed at all, whatever the value is. It does not affect the severity.
 	ShowAsForbiddenField bool
-	// DependsOnOtherObject is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools. Objects can
-	// be applied in any order, so the other object may be about to change. The function Settle therefore turns such a refusal
-	// into a warning until the operator has reconciled the Kafka.
+	// DependsOnOtherObject is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools.
+	// Objects can be applied in any order, so the other object may be about to change. The function DowngradeCrossObjectRefusals
+	// therefore turns such a refusal into a warning until the operator has reconciled the Kafka.
 	DependsOnOtherObject bool
 	// RecordLosses lists the topic config changes behind this finding that make Kafka delete records. A caller can use them to count
 	// the records that would be deleted.

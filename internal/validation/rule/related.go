@@ -108,8 +108,8 @@ func (r *Related) TopicOperator() effective.Operator {
 	return effective.AssumedOperator(r.Kafka)
 }
 
-// SluiceIsOnlyTopicOperator reports whether only Sluice's topic controller writes to the topics. That controller has its own check against data
-// loss. Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
+// SluiceIsOnlyTopicOperator reports whether only Sluice's topic controller writes to the topics. That controller has its own check
+// against data loss. Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
 func (r *Related) SluiceIsOnlyTopicOperator() bool {
 	return r.External || effective.SluiceIsOnlyTopicOperator(r.Kafka)
 }
@@ -117,7 +117,8 @@ func (r *Related) SluiceIsOnlyTopicOperator() bool {
 // TopicConfigContext returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the
 // operator that manages the topic, and the configs that it may alter.
 func (r *Related) TopicConfigContext(opts Options) effective.Cluster {
-	c := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.AlterableConfigs, opts.AlterableConfigs)}
+	c := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(r.Kafka), Operator: r.TopicOperator(),
+		Alterable: ptr.Deref(r.AlterableConfigs, opts.AlterableConfigs)}
 	if !r.External && r.Kafka == nil && r.LiveTopics != nil {
 		// `sluice validate` was not given the Kafka resource, so the defaults of the first running broker are used instead.
 		c.Defaults = r.LiveTopics.Defaults[0]

@@ -39,7 +39,7 @@ const (
 // or a template, which has placeholders. Only findings that stay true however the manifest is completed may be reported.
 type PartialManifests int
 
-// The values of Reads.
+// The values of PartialManifests.
 const (
 	// NoPartialManifests is the default. The rule needs a complete manifest.
 	NoPartialManifests PartialManifests = iota

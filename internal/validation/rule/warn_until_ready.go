@@ -11,8 +11,8 @@ import (
 // A Kafka and its node pools can be applied in any order, so a fault in their combination may disappear with the next object.
 // Such faults only cause warnings until the operator has reconciled the Kafka.
 
-// DowngradeCrossObjectRefusals turns the refusals that depend on another object (Finding.DependsOnOtherObject) into warnings, in place, unless allObjectsApplied
-// is true. Callers usually get that argument from Settled.
+// DowngradeCrossObjectRefusals turns the refusals that depend on another object (Finding.DependsOnOtherObject) into warnings, in
+// place, unless allObjectsApplied is true. Callers usually get that argument from IsKafkaReconciled.
 func DowngradeCrossObjectRefusals(found []Finding, allObjectsApplied bool) []Finding {
 	if allObjectsApplied {
 		return found

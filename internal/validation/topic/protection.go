@@ -178,7 +178,8 @@ func (u topicUpdate) startsManaging() bool {
 	if u.old == nil {
 		return effective.IsManageableByAnyOperator(u.topic) && len(u.topic.Status.Conditions) == 0 // a resource with a status was managed before
 	}
-	return effective.IsManageableByAnyOperator(u.topic) && (!effective.IsManageableByAnyOperator(u.old) || u.related.InPreviousCluster != nil || u.old.ClaimedName() != u.topic.ClaimedName())
+	return effective.IsManageableByAnyOperator(u.topic) &&
+		(!effective.IsManageableByAnyOperator(u.old) || u.related.InPreviousCluster != nil || u.old.ClaimedName() != u.topic.ClaimedName())
 }
 
 // refuseLossyTakeover refuses to let Strimzi start applying this resource to a protected topic if that can delete records. The
@@ -215,7 +216,7 @@ func (u topicUpdate) checkEndOfManagement() []rule.Finding {
 	if u.related.InPreviousCluster == nil {
 		return u.refuseLossySuccessor(!effective.IsManageableByAnyOperator(u.topic))
 	}
-	// The cluster label changes. related.Former has the objects of the cluster that the old label names.
+	// The cluster label changes. related.InPreviousCluster has the objects of the cluster that the old label names.
 	inOldCluster := u
 	inOldCluster.related, inOldCluster.duplicates, inOldCluster.expectedLosses =
 		*u.related.InPreviousCluster, duplicatesOf(u.old, u.related.InPreviousCluster.Topics), nil

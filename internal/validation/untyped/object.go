@@ -29,8 +29,8 @@ func (o *Object) DeepCopyObject() runtime.Object {
 	return &Object{TypeMeta: o.TypeMeta, ObjectMeta: *o.DeepCopy(), Spec: runtime.RawExtension{Raw: slices.Clone(o.Spec.Raw)}}
 }
 
-// HasAPIVersionBeforeV1 reports whether a manifest has an API version before v1, such as v1beta2. Such a manifest may be meant for a Strimzi
-// release before 0.49.
+// HasAPIVersionBeforeV1 reports whether a manifest has an API version before v1, such as v1beta2. Such a manifest may be meant for
+// a Strimzi release before 0.49.
 func HasAPIVersionBeforeV1(t metav1.TypeMeta) bool {
 	return t.APIVersion != "" && t.APIVersion != apiv1.GroupVersion.String()
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // Value is a node in the decoded JSON of a resource, together with its path. The methods are safe on missing values and on
-// values of the wrong type: for example, Items of a string returns no items. The check against the CRD's schema reports such
+// values of the wrong type: for example, ItemsIdentifiedBy of a string returns no items. The check against the CRD's schema reports such
 // values.
 type Value struct {
 	Path *field.Path

@@ -65,7 +65,7 @@ func checkItemPathCollisions(itemsPath *field.Path, volume string, items []corev
 			}
 			reported[i] = true
 			found = append(found, rule.Finding{
-				// Element names the volume and not the item. An update is refused only for new findings, and swapping the two
+				// DedupKey names the volume and not the item. An update is refused only for new findings, and swapping the two
 				// items must not make an existing finding look new.
 				Severity: rule.Refuse, Path: itemsPath.Index(i).Child("path"), DedupKey: volume, Value: file,
 				Message: fmt.Sprintf("for node %d, items[%d] has this path too: give each item its own", n.ID, j),

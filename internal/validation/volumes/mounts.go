@@ -118,7 +118,7 @@ func checkMountPathDuplicate(p podTemplate) []rule.Finding {
 				firstIndexByPath[clean] = i
 			default:
 				found = append(found, rule.Finding{
-					// Element names the container and not the mount. An update is refused only for new findings, and swapping
+					// DedupKey names the container and not the mount. An update is refused only for new findings, and swapping
 					// the two mounts must not make an existing finding look new.
 					Severity: rule.Refuse, Path: c.path.Index(i).Child("mountPath"), DedupKey: c.name, Value: clean,
 					Message: fmt.Sprintf("volumeMounts[%d] of this container has this path too: use another one", j),

@@ -39,7 +39,7 @@ func futureNodeIDs(pools []*apiv1.KafkaNodePool, related rule.Related) map[strin
 	if !related.HasAllPools {
 		return nil
 	}
-	// Assign uses wasBroker only to find the nodes that lose the broker role. That does not affect the added IDs.
+	// PredictNodeIDs uses wasBroker only to find the nodes that lose the broker role. That does not affect the added IDs.
 	wasBroker := func(*apiv1.KafkaNodePool) bool { return false }
 	added := make(map[string][]int32, len(pools))
 	for name, a := range related.PredictNodeIDs(pools, wasBroker) {

@@ -21,9 +21,9 @@ var ErrAnnotation = errors.New("annotation " + apiv1.AnnotationPodTemplatedVolum
 // the annotation is parsed again for every pod.
 const maxAnnotationBytes = 64 << 10
 
-// FromFieldOrAnnotation returns the templated volumes of one resource. They come from the field template.pod.templatedVolumes or, if that is
-// empty, from the annotation sluice.dev/pod-templated-volumes. A blank annotation counts as absent. fromAnnotation reports
-// whether the annotation was used, even if it has an empty list or is invalid (ErrAnnotation).
+// FromFieldOrAnnotation returns the templated volumes of one resource. They come from the field template.pod.templatedVolumes or,
+// if that is empty, from the annotation sluice.dev/pod-templated-volumes. A blank annotation counts as absent. fromAnnotation
+// reports whether the annotation was used, even if it has an empty list or is invalid (ErrAnnotation).
 //
 // The annotation is YAML 1.2 without aliases, or JSON, of at most 64 KiB. As in the field, names are case-sensitive and unknown
 // fields are ignored.

@@ -53,7 +53,7 @@ type Decision struct {
 	Change string
 	// RestartAnnotations are the restart records to write before the action. An empty record removes the annotation.
 	RestartAnnotations []OwnerRecord
-	// Warnings are warnings to report as Events on the owners. The list has all current warnings, unless Undecided is true.
+	// Warnings are to be reported as Events on the owners. The list has all current warnings, unless Skipped is true.
 	Warnings []Warning
 	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
 	Missing []MissingPod

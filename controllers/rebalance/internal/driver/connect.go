@@ -51,7 +51,8 @@ type Cluster struct {
 
 // ClusterOf returns the current cluster of a Kafka.
 func ClusterOf(kafka *apiv1.Kafka) Cluster {
-	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID, RunByStrimzi: moves.PolicyOf(kafka).RebalanceOwner() != moves.SluiceRunsCluster}
+	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID,
+		RunByStrimzi: moves.PolicyOf(kafka).RebalanceOwner() != moves.SluiceRunsCluster}
 }
 
 // CheckID returns an error if id, the cluster ID that the brokers report, differs from the ID in the Kafka's status.

@@ -108,7 +108,7 @@ func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanReque
 	return run.Plan(snapshot, op)
 }
 
-// BuiltinEngine returns the builtin engine for a job. Each call of the engine's Turn observes the cluster once and advances the
+// BuiltinEngine returns the builtin engine for a job. Each call of the engine's RunIteration observes the cluster once and advances the
 // plan. The cluster stays locked from the first such call until End is called.
 func (x *Executions) BuiltinEngine(job Job, policy moves.Policy) moves.Engine {
 	return moves.Engine{RunIteration: func(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {

@@ -68,12 +68,13 @@ func (s *kubernetesState) describeMisconfiguration() string {
 // It finds other rebalances by their stored state instead of by the cluster's lock, because after a restart of the operator
 // they may not have taken the lock again yet.
 func (s *kubernetesState) whyBalanceWaits() string {
-	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.scaling.Known count as
-	// new. Unconfirmed brokers are in a node pool whose latest change Strimzi has not processed yet.
+	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.scaling.KnownBrokers count as
+	// new. InUnreconciledPools are the brokers in a node pool whose latest change Strimzi has not processed yet.
 	brokerChanges := s.policy.StrimziScaling(s.scaling.KnownBrokers)
 	switch runningIndex := slices.IndexFunc(s.rebalances, isMoving); {
 	case s.scalingErr != nil:
-		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.StrimziStateConfigMap(s.kafka).Key, driver.ShortErrorText(s.scalingErr))
+		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s",
+			records.StrimziStateConfigMap(s.kafka).Key, driver.ShortErrorText(s.scalingErr))
 	case runningIndex >= 0:
 		return kafkarebalance.LockHolder(s.rebalances[runningIndex]).Name + " is running"
 	case s.scaling.Running() || s.isRequestApproved():
@@ -82,9 +83,10 @@ func (s *kubernetesState) whyBalanceWaits() string {
 		return "brokers are being added, changed or removed"
 	case !conditions.Ready(s.kafka.Status.Conditions) || s.kafka.Status.ObservedGeneration < s.kafka.Generation:
 		return "the Kafka is not ready, or a change of it is being rolled out"
-	// A user's request awaits approval. s.record.Request() is the request that this reconciler has made itself, which does not
+	// A user's request awaits approval. s.record.OfferedRequest() is the request that this reconciler has made itself, which does not
 	// count.
-	case s.scaling.Request.Text != s.record.OfferedRequest() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
+	case s.scaling.Request.Text != s.record.OfferedRequest() && awaitsApproval(s.scaling.Request.State) &&
+		s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "changing leaders would invalidate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
 	for _, r := range s.rebalances {

@@ -49,7 +49,7 @@ func factsOf(cluster *health.Cluster, observedAt time.Time) *facts.Cluster {
 	}
 	current := facts.Of(observed.Cluster{
 		At: observedAt, Registration: observed.Known(cluster.Registration),
-		// The partitions count as unknown if cluster.Stale holds an error, which says that the metadata may be outdated.
+		// The partitions count as unknown if cluster.StaleMetadataErr holds an error, which says that the metadata may be outdated.
 		Partitions: observed.From(cluster.Partitions, cluster.StaleMetadataErr), LogDirs: cluster.LogDirs,
 	})
 	current.ExpiresAt = new(observedAt.Add(facts.LifetimeWithStrimzi))

@@ -173,11 +173,12 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 		return none, err
 	}
 	if e.CruiseControl == nil {
-		// Begun means that Cruise Control may already have moved replicas, as before a restart of the operator. That is
+		// MayHaveStartedTask means that Cruise Control may already have moved replicas, as before a restart of the operator. That is
 		// possible if the finalizer was already there, because it is added before the first move, and is assumed for a stop.
 		e.CruiseControl = &ccexecutor.Execution{
 			CruiseControl: c.client, Kafka: e.Client, Clock: c.env.Clock,
-			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), OriginalRates: e.Plan.Throttles.Rates, MayHaveStartedTask: c.hadFinalizer || settings.Stop,
+			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), OriginalRates: e.Plan.Throttles.Rates,
+			MayHaveStartedTask: c.hadFinalizer || settings.Stop,
 		}
 	}
 	progress, err := e.CruiseControl.Turn(ctx, ccexecutor.RebalanceSpec{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})

@@ -28,7 +28,8 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	session := kafkarebalance.Session{
-		Kafka: r.policy.Kafka.Name, SpecHash: kafkarebalance.HashSpec(r.Rebalance, r.CruiseControl), PlanLocation: r.storedSession().PlanLocation, CruiseControl: r.CruiseControl,
+		Kafka: r.policy.Kafka.Name, SpecHash: kafkarebalance.HashSpec(r.Rebalance, r.CruiseControl),
+		PlanLocation: r.storedSession().PlanLocation, CruiseControl: r.CruiseControl,
 	}
 	// offer has the proposal, and the status and ConfigMap data that present it to the user.
 	offer, err := r.makeCheckedProposal(ctx, session)

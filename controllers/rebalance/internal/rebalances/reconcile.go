@@ -204,7 +204,8 @@ func (r *reconciliation) editMetadata(ctx context.Context, removeAnnotation bool
 // reportWait writes to the status what a KafkaRebalance waits for. An expected cause, such as a locked cluster, is retried
 // after a fixed pause. Any other cause is returned as an error, and so retried with backoff.
 func (r *reconciliation) reportWait(ctx context.Context, cause error) (time.Duration, error) {
-	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: cause.Error(), Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, cause.Error())}
+	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: cause.Error(),
+		Progress: kafkarebalance.ProgressWhileWaiting(r.Rebalance, cause.Error())}
 	report.Reason = kafkarebalance.WaitReason(cause)
 	err := r.writeStatus(ctx, report)
 	if errors.Is(cause, moves.ErrBusy) || report.Reason != "" {

@@ -49,7 +49,7 @@ func (m *Measurements) LongTermMean(c driver.Cluster) *traffic.Measurement {
 }
 
 // Put stores the latest measurement of a cluster. If the previous measurement is stale, all earlier measurements are dropped
-// first, so that Mean starts over.
+// first, so that LongTermMean starts over.
 func (m *Measurements) Put(c driver.Cluster, measured *traffic.Measurement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

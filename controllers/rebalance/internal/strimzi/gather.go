@@ -135,7 +135,7 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 	switch {
 	case s.IsScaling():
 		// A scale-up only starts once the leaving brokers are empty, so they count as drained while it runs. The exception is
-		// a broker that began to leave after the scale-up was planned. Such a broker is still in running.Among, the brokers
+		// a broker that began to leave after the scale-up was planned. Such a broker is still in running.EligibleBrokers, the brokers
 		// that the plan uses.
 		running := s.Stored.Operation
 		s.BrokerChanges.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Intersection(s.BrokerChanges.Leaving, running.EligibleBrokers)) == 0

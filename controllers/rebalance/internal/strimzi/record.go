@@ -46,7 +46,8 @@ func (s *reconciliation) writeNonMovingState(ctx context.Context, state, message
 }
 
 func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, state, reason, message string) error {
-	next := strimziscaling.Record{State: state, Reason: reason, Message: message, KnownBrokers: s.knownBrokers(), PlanLocation: s.Stored.PlanLocation, Request: s.Request}
+	next := strimziscaling.Record{State: state, Reason: reason, Message: message, KnownBrokers: s.knownBrokers(),
+		PlanLocation: s.Stored.PlanLocation, Request: s.Request}
 	if !s.Request.HasPlan() {
 		// Point past the stored plan, to the ConfigMaps that the next plan will use. prunePlans deletes all earlier ones.
 		next.PlanLocation = next.PlanLocation.Next()
