@@ -20,7 +20,7 @@ func AdviceForReplacingDisks(pool *apiv1.KafkaNodePool) string {
 	case !HasControllers(pool):
 		return "to move the data, add a pool with the new disks and scale this one to 0" + guide
 	case IsBroker(pool):
-		return "to move the data, add a pool of brokers with the new disks and remove the role broker from this one" + guide
+		return "to move the data, add a pool of brokers with the new disks and remove broker from the roles of this one" + guide
 	}
 	return "controllers cannot move to another pool" + guide
 }
