@@ -98,19 +98,20 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 		return err
 	}
 	topicOpts.Kafkas = true // also manage the topics of clusters that have a Kafka resource
-	// RunsClusters lets the topic controller read the client certificates for the clusters that this process runs. That is
-	// possible only if the operator is permitted to manage certificates.
+	// RunsClusters permits the topic controller to read the operator's client certificates for the clusters that Sluice runs. It
+	// needs two things: this process runs the cluster controller, and the operator may manage certificates.
 	topicOpts.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
 	topicOpts.Namespaced = opts.Namespaced()
 	topicOpts.Debug = opts.Serving.EnableDebug
 	engineOptions := func(c connection.Cluster) replicationfactor.Options {
-		// A "move" is a reassignment. MoveRecord returns the store in which ongoing reassignments are saved.
+		// In MoveRecord and MoveLimits, "move" is a noun that means a reassignment. MoveRecord returns the store in which ongoing
+		// reassignments are saved.
 		store := connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: store}
 		if c.Kafka != nil {
 			options.OnIncompleteCleanup = incompleteCleanupReporter(mgr, *c.Kafka)
-			// MoveLimits returns a function that reads the restrictions on reassignments, such as brokers that must get no
-			// replicas.
+			// MoveLimits returns a function that reads the cluster's limits on reassignments, such as brokers that must get no
+			// replicas. The option ClusterSettings holds that function.
 			options.ClusterSettings = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
 			options.CruiseControl = func(location cruisecontrol.Location) ccexecutor.CruiseControl {
 				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, location)
@@ -186,6 +187,7 @@ func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID 
 			return connection.Clients{}, err
 		}
 		clients := connection.Clients{Admin: client}
+		// c.NoEngine is a message that says why the cluster gets no engine. Normally the message is empty.
 		if hasEngine := c.NoEngine == ""; hasEngine {
 			options := engineOptions(c)
 			options.ReportStalledReplicas = topicMetrics.StalledObserver(c.ID())

@@ -107,20 +107,20 @@ const (
 	// AnnotationEncryption on a Kafka that Sluice runs says whether the nodes connect to each other with TLS: "true" or
 	// "false". By default, the nodes of new clusters use TLS if cert-manager is installed.
 	AnnotationEncryption = "sluice.dev/encryption"
-	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0
-	// ignored: the listener settings for external access, and metricsConfig, respectively. The opt-in keeps an upgrade of
-	// Sluice from opening ports or restarting brokers. Sluice records an opt-in by setting the same annotation on the
-	// cluster's headless Service. It also does so for a cluster that has none of these settings: the upgrade changes nothing
-	// there, and a user who adds the settings later expects them to take effect.
+	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0 ignored:
+	// the listener settings for external access, and metricsConfig, respectively. The opt-in keeps an upgrade of Sluice from
+	// opening ports or restarting brokers. Sluice records an opt-in by setting the same annotation on the cluster's headless
+	// Service. If a cluster has none of these settings, Sluice records the opt-in without asking the user: the upgrade changes
+	// nothing there, and a user who adds the settings later expects them to take effect.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
 	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the Kafka's status has
 	// listed as addresses of that listener. These hosts stay in the brokers' certificates.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
-	// AnnotationPrecedence is set by Sluice on Services. It records whose value wins if a listener's configuration and a
-	// Service template set the same annotation or label. An external Service belongs to one listener, so its value is just
-	// "template" if the template wins. The headless Service keeps the record for all listeners, in case their Services are
-	// deleted, so its value is a list such as "outside=template legacy=listener".
+	// AnnotationPrecedence is set by Sluice on Services. It records which one wins if a listener's configuration and a Service
+	// template set the same annotation or label. On an external Service, which belongs to one listener, AnnotationPrecedence is
+	// just "template" if the template wins. On the headless Service, AnnotationPrecedence is a list for all listeners, such as
+	// "outside=template legacy=listener", which survives if the external Services are deleted.
 	AnnotationPrecedence = "sluice.dev/precedence"
 	// AnnotationAddressTypes on a broker's ConfigMap lists the types of the broker's external addresses, such as
 	// "ExternalIP/IPv4".

@@ -78,6 +78,7 @@ func (o *exportOptions) parseFlags() error {
 	case o.Cluster == "":
 		return errors.New("--cluster is missing: name the Kafka resource or the external cluster that the topics belong to")
 	case len(validation.IsValidLabelValue(o.Cluster)) > 0:
+		// words.Command quotes the value as a shell would need it.
 		return fmt.Errorf("--cluster=%s: use at most 63 letters, digits, '-', '_' and '.'", words.Command(o.Cluster))
 	case o.Namespace != "" && len(validation.IsDNS1123Label(o.Namespace)) > 0:
 		return fmt.Errorf("--namespace=%s: use at most 63 lowercase letters, digits and '-'", words.Command(o.Namespace))
@@ -103,5 +104,6 @@ func runExport(cmd *cobra.Command, opts exportOptions) (err error) {
 		return err
 	}
 	defer client.Close()
+	// kafka.Explain shortens a connection error for display. It returns other errors, and nil, unchanged.
 	return kafka.Explain(export.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout(), cmd.ErrOrStderr()))
 }

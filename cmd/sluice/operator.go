@@ -137,12 +137,13 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 	})
 	externalClusters := make([]webhooks.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {
+		// Alterable returns the set of topic configs that Sluice may change in this cluster, or nil to use the default set.
 		alterableConfigs, err := c.Alterable()
 		if err != nil {
 			return err
 		}
-		// c.ReplicasEngine names the component that changes the replication factors of the cluster's topics. The webhooks only
-		// need to know whether there is one.
+		// The string c.ReplicasEngine names the component that changes the replication factors of the cluster's topics. The
+		// webhooks' field of the same name is a bool, which says whether the cluster has such a component.
 		externalClusters = append(externalClusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces,
 			ReplicasEngine: c.ReplicasEngine != "", Alterable: alterableConfigs})
 	}

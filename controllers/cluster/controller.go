@@ -160,8 +160,8 @@ type Options struct {
 	SettleTime time.Duration
 	// Workers is how many clusters are reconciled at a time.
 	Workers int
-	// NobodyMoves means "no controller moves replicas". It is true if the rebalance controller, which executes
-	// KafkaRebalances, is disabled.
+	// NobodyMoves is true if the operator moves no replicas between brokers, because its reconciler for KafkaRebalances is
+	// disabled.
 	NobodyMoves bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Cluster
@@ -198,7 +198,8 @@ func setDefault[T int | time.Duration](value *T, def T) {
 func (o Options) planOptions() plan.Options {
 	return plan.Options{
 		OperatorNamespace: o.Namespace, EmptyFor: o.EmptyFor, EmptyForUncordoned: o.EmptyForUncordoned, NobodyMoves: o.NobodyMoves,
-		AssignsUsers:    o.platformAssignsUserIDs, // the Linux users of containers
+		// AssignsUsers says that the platform, such as OpenShift, chooses the Linux UIDs of containers.
+		AssignsUsers:    o.platformAssignsUserIDs,
 		AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain,
 		NoNetworkPolicy: o.NoNetworkPolicy, ExporterImage: o.ExporterImage,
 	}

@@ -24,7 +24,8 @@ import (
 func (r *reconciliation) applyCordons(ctx context.Context) error {
 	r.warnOfBlockedCordons()
 	r.reportConfirmedCordons()
-	// c.DesiredCordon is the value that cordoned.log.dirs should have, and c.Cordon has the config operations that set it.
+	// Keep only the brokers that need a request. c.Cordon is the list of config operations that are still needed to set
+	// cordoned.log.dirs to the value c.DesiredCordon.
 	changes := slices.DeleteFunc(slices.Clone(r.brokerChanges), func(c plan.BrokerChange) bool { return len(c.Cordon) == 0 })
 	if len(changes) == 0 || r.admin == nil {
 		r.allowEventAgain(reasonCordonRefused)
@@ -79,7 +80,9 @@ func (r *reconciliation) reportConfirmedCordons() {
 func (r *reconciliation) warnOfBlockedCordons() {
 	brokersByState := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
-		if c.IsCordoned { // the whole broker should be cordoned, whether or not it already is
+		// c.IsCordoned is the desired state: the whole broker should be cordoned. c.CordonState says whether the broker has
+		// reached that state, or what prevents it.
+		if c.IsCordoned {
 			brokersByState[c.CordonState] = append(brokersByState[c.CordonState], c.ID)
 		}
 	}

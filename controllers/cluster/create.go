@@ -115,9 +115,11 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 // createNode creates the missing objects of a node. It does not wait for existing PVCs to be resized: the pod runs with its
 // disks as they are.
 //
-// If the pod is missing, and the API server refuses the pod or an object that the pod needs, the node must not stay down.
-// createNode then tries the alternatives in turn: the node's earlier configurations, and last the configuration that the spec
-// asks for. createdAsPlanned is true if all planned changes were made, without any alternative.
+// If the pod is missing, and the API server refuses the pod or an object that the pod needs, the node must not stay down. A
+// missing pod is normally recreated with the configuration that it last ran with, which may be older than the spec. After a
+// refusal, createNode tries the node's stored configurations in turn. Last, it tries the configuration that the spec asks for,
+// unless that was the refused configuration. createdAsPlanned is true if all planned changes were made, without any of these
+// alternatives.
 func (r *reconciliation) createNode(ctx context.Context, node *plan.Node, changes []plan.Change) (createdAsPlanned bool, err error) {
 	createErr := r.objects.ChangeAll(ctx, withoutResizes(changes))
 	if !objects.IsRefused(createErr) || r.state.Pods[node.Pod] != nil {

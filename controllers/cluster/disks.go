@@ -47,13 +47,15 @@ func (r *reconciliation) permitDiskFormatting(ctx context.Context) error {
 		return errors.Join(errs...)
 	}
 	in := r.plan.FormattingInput(r.state, r.observed)
+	// in.New is true for a new cluster. Only an existing cluster has a quorum to ask about.
 	if !in.New && r.admin != nil && r.observed.Registration.Known() {
 		in.Quorum = observed.From(r.admin.Quorum(ctx))
 	}
 	mayFormat, explanation := emptydisks.Decide(in)
 	if !mayFormat {
-		message := plan.MetadataMissing(waitingPods, explanation)
-		r.warn(plan.ReasonMetadataMissing, "%s", message)
+		// MetadataMissing builds the text that tells the user why the controllers wait, and what to do.
+		warningMessage := plan.MetadataMissing(waitingPods, explanation)
+		r.warn(plan.ReasonMetadataMissing, "%s", warningMessage)
 		return errors.Join(errs...)
 	}
 	for _, pod := range waitingPods {

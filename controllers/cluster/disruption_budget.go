@@ -40,11 +40,11 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	s, in := r.state, r.observedRollingInput()
 	var podCount int
 	planPDBChanges := func() ([]plan.Change, error) {
-		// NodesToEvict chooses no node to evict. It returns the Kafka nodes that the safety check has to consider, which are
+		// NodesToEvict returns the Kafka nodes that the PDB counts, and the number of pods that the PDB covers. The PDB counts
 		// all nodes except new nodes that cannot get a pod.
-		in.Nodes, podCount = r.planWithFailures().NodesToEvict(s, in.Nodes)
+		in.Nodes, podCount = r.planAsCarriedOut().NodesToEvict(s, in.Nodes)
 		r.evictions = decideEvictions(ctx, r.admin, in)
-		return r.planWithFailures().BudgetFor(s, r.evictions)
+		return r.planAsCarriedOut().BudgetFor(s, r.evictions)
 	}
 	changes, err := planPDBChanges()
 	if len(changes) > 0 && r.evictions.AllowsAny() {

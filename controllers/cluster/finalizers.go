@@ -16,6 +16,7 @@ import (
 
 // addFinalizers adds the finalizer that keeps a deleted node pool until its brokers are empty.
 func (r *reconciliation) addFinalizers(ctx context.Context) error {
+	// PoolsToKeep returns the pools that lack the finalizer and must get it.
 	poolsWithoutFinalizer := r.plan.PoolsToKeep(r.state)
 	for _, p := range poolsWithoutFinalizer {
 		changed := p.DeepCopy()

@@ -72,7 +72,7 @@ func (r *reconciler) reconcile(ctx context.Context, k clusterKey, kafka *apiv1.K
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	// IsStrimzis means "is Strimzi's": Strimzi runs the cluster or is about to, and Sluice has no pod in it.
+	// IsStrimzis reports whether the cluster belongs to Strimzi: Strimzi runs it or is about to, and Sluice has no pod in it.
 	if state.IsStrimzis() {
 		return r.leaveToStrimzi(ctx, state)
 	}

@@ -21,6 +21,7 @@ import (
 // owner. If a patch fails, the PVC is still not deleted. Until a later patch succeeds, the removal of its node counts as
 // unfinished, so that no new node gets that node's ID.
 func (r *reconciliation) retainPVCs(ctx context.Context) error {
+	// Kept is the list of patches for the PVCs that are retained.
 	pvcPatches := r.changes.Kept
 	return inParallel(ctx, len(pvcPatches), func(i int) error { return r.objects.Change(ctx, pvcPatches[i]) })
 }
@@ -78,9 +79,9 @@ func (r *reconciliation) reportDrained() {
 // reportRevertedRemovals records an Event for each broker that is put back into its pool's status. That happens if the broker got
 // new replicas after its removal had begun.
 func (r *reconciliation) reportRevertedRemovals() {
-	// Departure has the last steps for brokers that are no longer in a pool's status. Its field Restore lists the brokers that
-	// should be put back because they have replicas. Restored maps a broker's ID to the name of the pool that takes the broker
-	// back, if there is such a pool.
+	// Departure is the decision about the brokers that were taken out of their pools' statuses. Departure.Restore lists those
+	// that have replicas again, and so need a pool. The map Restored has the name of the pool that takes each broker back, by
+	// broker ID. A broker whose pool is unknown has no entry there.
 	for _, broker := range r.plan.Departure.Restore {
 		if pool := r.plan.Restored[broker.ID]; pool != "" {
 			r.recordEvent(r.podOrReference(nodepool.PodName(r.key.Name, pool, broker.ID)), reasonBrokerRemovalReverted,

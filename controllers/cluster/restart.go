@@ -32,7 +32,7 @@ func (r *reconciliation) restartNextNode(ctx context.Context) error {
 			"Exempt them from the policy or webhook that removes it, or a change may cause an unnecessary extra restart",
 			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
-	if !r.planWithFailures().NeedsRestart(r.state) {
+	if !r.planAsCarriedOut().NeedsRestart(r.state) {
 		return nil
 	}
 	r.requeueSoon = true
@@ -89,7 +89,7 @@ func (r *reconciliation) rollingNodes(s *plan.State) []rolling.Node {
 	now := r.opts.Clock.Now()
 	// WithSettling marks the nodes whose pods got their IP address less than SettleTime ago. Clients may still have the old
 	// address in their DNS caches, so the next restart waits.
-	return s.WithSettling(r.planWithFailures().NodesToRoll(s, now), now, r.opts.SettleTime)
+	return s.WithSettling(r.planAsCarriedOut().NodesToRoll(s, now), now, r.opts.SettleTime)
 }
 
 // nodeToRestart returns the node that a decision restarts, or nil. If restarts have to wait, it adds a warning that says
@@ -156,9 +156,11 @@ func (r *reconciliation) restartNode(ctx context.Context, node *plan.Node, pod *
 			return r.handleEvictionError(node, err)
 		}
 	}
-	// Store writes nothing itself. It returns the change that creates the ControllerRevision.
-	const otherPlannedRevisions = 0
-	storeRevision, err := r.state.Store(node.Next, otherPlannedRevisions, "the node is restarted with this configuration")
+	// Store builds the change that creates the ControllerRevision, and r.objects.Change writes it. The ControllerRevision gets
+	// the node's next revision number plus an offset. The offset is for callers that create several ControllerRevisions for a
+	// node at once.
+	const revisionNumberOffset = 0
+	storeRevision, err := r.state.Store(node.Next, revisionNumberOffset, "the node is restarted with this configuration")
 	if err == nil {
 		err = r.objects.Change(ctx, storeRevision)
 	}

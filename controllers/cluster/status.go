@@ -21,8 +21,9 @@ import (
 // writeStatuses writes the statuses of the Kafka and its pools. reconcileErr is the error of the reconciliation so far, which
 // the conditions report.
 func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) error {
-	actualPlan, changed := r.planWithFailures(), r.state.Kafka.DeepCopy()
-	actualPlan.FillStatus(r.state, r.observed, &changed.Status)
+	// The statuses must show what was really done, so they use the copy of the plan that reflects failed writes.
+	planAsCarriedOut, changed := r.planAsCarriedOut(), r.state.Kafka.DeepCopy()
+	planAsCarriedOut.FillStatus(r.state, r.observed, &changed.Status)
 	changed.Status.Conditions = conditions.SetTransitionTimes(changed.Status.Conditions, r.kafkaConditions(reconcileErr),
 		conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
@@ -34,8 +35,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) 
 	}
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
-		actualPlan.FillPoolStatus(pool)
-		pool.Status.Conditions = conditions.SetTransitionTimes(pool.Status.Conditions, actualPlan.PoolConditions(pool.Name),
+		planAsCarriedOut.FillPoolStatus(pool)
+		pool.Status.Conditions = conditions.SetTransitionTimes(pool.Status.Conditions, planAsCarriedOut.PoolConditions(pool.Name),
 			conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
@@ -48,8 +49,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context, reconcileErr error) 
 }
 
 // recordEventsAndMetrics records Events about ongoing states, such as a scale-down that has to wait, and updates the cluster's
-// metrics. Each Event is recorded once. An empty note tells recordEventOnce that the state has ended, so that its Event is
-// recorded again if the state returns.
+// metrics. Each Event is recorded once. If recordEventOnce gets an empty message, it records nothing and treats the state as
+// ended, so that the Event is recorded again if the state returns.
 func (r *reconciliation) recordEventsAndMetrics() {
 	var heldBrokers []int32
 	for _, h := range r.plan.ScaleDown.Held {
@@ -132,7 +133,7 @@ func (r *reconciliation) kafkaConditions(reconcileErr error) []apiv1.Condition {
 	if err := r.observed.Registration.Err(); err != nil && r.admin != nil {
 		r.warn(plan.ReasonKafkaUnreachable, "%s", connection.Unreachable(err))
 	}
-	all := r.planWithFailures().Conditions(r.state, r.observed, reconcileErr, r.warnings)
+	all := r.planAsCarriedOut().Conditions(r.state, r.observed, reconcileErr, r.warnings)
 	if r.pdbBlocksEvictions {
 		all = append(all, plan.Condition(apiv1.ConditionEvictionsWait, plan.ReasonEvictionUnsafe, r.evictions.Message))
 	}

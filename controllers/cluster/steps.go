@@ -64,9 +64,9 @@ type reconciliation struct {
 	cordonRequestUnanswered bool
 }
 
-// planWithFailures returns a copy of the plan as it stands after the steps so far. The copy reflects the parts that the steps could
-// not carry out, such as a pod that the API server refused.
-func (r *reconciliation) planWithFailures() *plan.Plan { return r.plan.After(r.state, r.outcome) }
+// planAsCarriedOut returns a copy of r.plan that reflects the writes that have failed in the steps so far. For example, the copy
+// marks a node whose pod the API server refused.
+func (r *reconciliation) planAsCarriedOut() *plan.Plan { return r.plan.After(r.state, r.outcome) }
 
 // step is one step of a reconciliation.
 type step struct {
@@ -84,8 +84,9 @@ type step struct {
 //     if it was formatted with an ID that is then forgotten.
 //  2. The pools' finalizers are added before anything is created, because a pool that is deleted without its finalizer loses
 //     its replicas.
-//  3. New brokers are listed in the Kafka's status before their node IDs are written to the pools' statuses. After that write
-//     they look like the old brokers, and would never get their share of the replicas.
+//  3. New brokers are listed in the Kafka's status before their node IDs are written to the pools' statuses. Once its ID is in
+//     a pool's status, a new broker looks like an old broker. If the Kafka's status did not list it as new by then, it would
+//     never get its share of the replicas.
 //  4. The node IDs are written to the pools' statuses before nodes are created, so that a node never gets another ID. They are
 //     also written before nodes are removed, so that a removal continues after a crash.
 //  5. The Services, the NetworkPolicy, the certificates, the PVCs and the ConfigMaps are created before the pods that need

@@ -26,7 +26,8 @@ func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Re
 	r.pdbGuard.forget(rec.key)
 	// Delete the ControllerRevisions in which Sluice stored the pods of Kafka nodes that Strimzi runs.
 	deleteErr := rec.objects.ChangeAll(ctx, s.ObsoleteParts())
-	takeoverWarning := s.Takeover() // lists what remains to be done before Sluice can take the cluster over
+	// Takeover only builds a warning, which lists what remains to be done before Sluice can take the cluster over.
+	takeoverWarning := s.Takeover()
 	err := errors.Join(deleteErr, rec.reportSingleWarning(ctx, takeoverWarning))
 	return ctrl.Result{RequeueAfter: pollInterval}, err
 }
@@ -39,9 +40,11 @@ func (r *reconciliation) reconcileContested(ctx context.Context) (ctrl.Result, e
 	r.pdbGuard.forget(r.key)
 	stepsErr := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitDiskFormatting(ctx))
 	reportedErr := stepsErr
+	// TakenNames returns a message about other owners' objects that have a name that the cluster needs, or "".
 	if nameConflicts := r.objects.TakenNames(); nameConflicts != "" {
 		reportedErr = errors.Join(stepsErr, errors.New(nameConflicts))
 	}
+	// Contest only builds a warning, which says that both operators try to run the cluster, and how to repair that.
 	contestedWarning := r.plan.Contest(r.state, reportedErr)
 	return ctrl.Result{RequeueAfter: pollInterval}, errors.Join(stepsErr, r.reportSingleWarning(ctx, contestedWarning))
 }

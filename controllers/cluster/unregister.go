@@ -19,7 +19,7 @@ import (
 func (r *reconciliation) finishNodeRemovals(ctx context.Context) error {
 	var errs []error
 	var unregistered []int32
-	// Departure has the last steps of a scale-down, for the brokers that are no longer in a pool's status.
+	// Departure is the decision about the brokers that a scale-down has taken out of their pools' statuses.
 	for _, id := range r.plan.Departure.Unregister {
 		if err := r.unregisterBroker(ctx, id); err != nil {
 			errs = append(errs, err)
@@ -67,7 +67,8 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 // warnOfBrokersWithoutPool warns about each stopped broker that still holds replicas, and that cannot be started again because
 // it belongs to no node pool.
 func (r *reconciliation) warnOfBrokersWithoutPool() {
-	// Restore lists the brokers that should be put back into a pool because they have replicas.
+	// Departure.Restore lists the brokers that need a pool again because they have replicas. The map Restored has the name of the
+	// pool that takes each broker back, by broker ID. The warning is for the brokers that have no entry in that map.
 	for _, broker := range r.plan.Departure.Restore {
 		if poolName := r.plan.Restored[broker.ID]; poolName != "" {
 			continue // this pool takes the broker back

@@ -60,6 +60,8 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	if err := r.Live.List(ctx, &issuers, clusterListOptions(k)...); err != nil {
 		return fmt.Errorf("listing the Issuers of Kafka %s: %w", k, err)
 	}
+	// indexByName drops the objects that do not belong to the cluster k.Name. Its last argument, onlyNodeObjects, is false so
+	// that it keeps the objects of the whole cluster as well as those of individual Kafka nodes.
 	s.Certificates, s.Issuers = indexByName(certificates.Items, k.Name, false), indexByName(issuers.Items, k.Name, false)
 	return nil
 }

@@ -81,9 +81,9 @@ func (s *State) podHost(pod string) string {
 }
 
 // describePendingAddresses returns a warning that says which brokers and listeners wait for an address. It adds advice for a
-// possible deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address.
-// advertisedHostTemplate ends the deadlock, because it gives the brokers a host to start with. A user who creates no DNS
-// records for these hosts removes advertisedHostTemplate again once the Services have addresses.
+// possible deadlock: some load balancers get an address only once they have a pod, and the pod waits for that address. The advice
+// is to set advertisedHostTemplate, which gives the brokers a host to start with. Unless the user creates DNS records for these
+// hosts, the user should remove that setting again once the Services have addresses.
 func (p *Plan) describePendingAddresses(s *State) string {
 	message := words.List(p.addressAndCertificateWaits, words.DefaultListLimit)
 	for _, l := range brokerconfig.Listeners(p.kafka) {
@@ -153,14 +153,15 @@ func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) cor
 		hostOfListener(s.endpointsInConfigMap(n.Pod), port))
 }
 
-// nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. If the operator may not read Nodes,
-// it returns the host IPs in the pod's status instead.
+// nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. Normally they come from the Node
+// object. If the operator may not read Nodes, it returns the host IPs in the pod's status instead. s.RacksUnreadable is true in
+// that case, because racks are read from Nodes too.
 func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	pod := s.Pods[name]
 	switch {
 	case !IsLive(pod):
 		return nil
-	case !s.RacksUnreadable: // despite its name, this field covers all of a Node: its rack label and its addresses
+	case !s.RacksUnreadable: // the operator may read Nodes
 		return s.NodeAddresses[pod.Spec.NodeName]
 	}
 	addresses := []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}

@@ -19,18 +19,22 @@ import (
 // decideCertificates plans the cluster's certificates, if its Kafka nodes need any. It also delays the creation or restart of
 // pods that would serve a certificate that clients cannot verify.
 func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
-	// Encryption between nodes is turned on and off in stages. The highest stage that is in use or planned decides.
-	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowestStage, p.encryption.targetStage)) {
+	// Encryption between nodes is turned on and off in stages, and a higher stage uses more TLS. Certificates are needed if any
+	// of three stages needs them: the stage that nodes get with their next restart (stage), the stage that all nodes have at
+	// least reached (lowestStageInUse), or the final stage (targetStage). While encryption is being turned off, lowestStageInUse
+	// can be the highest of the three.
+	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowestStageInUse, p.encryption.targetStage)) {
 		return
 	}
-	// s.Trust is the ConfigMap with the CAs that the nodes trust, or nil.
+	// s.Trust is the ConfigMap with the CAs that the nodes trust, or nil. s.UnreadSecrets names the Secrets that are named like a
+	// CA of the cluster, but whose contents are ignored because they lack the cluster's labels or have another owner.
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
 		Kafka: p.kafka, Nodes: p.nodesNeedingCertificates(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets,
 		IssuerCA: s.IssuerCA, TrustedCAsConfigMap: s.Trust, Issuers: s.Issuers, UnlabeledOrForeignSecrets: s.UnreadSecrets,
 		NoCertManager: s.NoCertManager,
 		// A new broker that has no pod because Sluice refuses to create its Service (it might be public) is not waited for.
 		NodesReady: !slices.ContainsFunc(p.Nodes, func(n Node) bool {
-			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.isBlockedByUnsafeService)
+			return !podIsReady(s.Pods[n.Pod]) && (s.Pods[n.Pod] != nil || !n.isBlockedByWithheldService)
 		}),
 		Mounted: s.mountedSecrets(), Now: now, ClusterCanStartWithoutTLS: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
 		ExternalHosts: p.externalHosts(s, p.nodesNeedingCertificates(s)), ListenerCertificates: p.listenerCertificates(s),
@@ -164,9 +168,11 @@ func (p *Plan) certificateChanges(s *State) ([]Change, error) {
 			return nil, err
 		}
 	}
+	// Owned has updated copies of the Secrets that cert-manager wrote, with the Kafka added as their owner.
 	for _, secret := range p.Certificates.Owned {
 		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it needs this Kafka as its owner, or it would outlive this Kafka"})
 	}
+	// Released has updated copies of the Secrets of user-provided CAs, with the Kafka removed as their owner.
 	for _, secret := range p.Certificates.Released {
 		changes = append(changes, Change{Verb: Patch, Object: secret, Live: s.Secrets[secret.Name], Reason: "it has the user's own CA, which outlives this Kafka"})
 	}

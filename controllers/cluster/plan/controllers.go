@@ -39,7 +39,7 @@ func (s *State) describeDeletedControllerPools() []string {
 
 // refuseControllerChanges reverts any change to a pool that would add or remove controllers. Such a pool keeps its current
 // roles and controllers. The method edits only l, the planned assignment of node IDs to pools.
-func (l *layout) refuseControllerChanges(s *State) {
+func (l *nodeAssignment) refuseControllerChanges(s *State) {
 	if s.Kafka.Status.ClusterID == "" || l.canDesiredControllersBeVoters(s) {
 		return
 	}
@@ -66,7 +66,7 @@ func (l *layout) refuseControllerChanges(s *State) {
 //   - Otherwise the cluster is being restored from its disks, or its pools were deleted and applied again. No pool's status may
 //     list controllers yet, and all existing controller disks must be used. If there are such disks, the controllers that have
 //     them must be a majority: two old controllers may be joined by one new controller, but not by two.
-func (l *layout) canDesiredControllersBeVoters(s *State) bool {
+func (l *nodeAssignment) canDesiredControllersBeVoters(s *State) bool {
 	if voters := s.voters(); len(voters) > 0 {
 		return slices.Equal(voters, l.controllerIDs()) && !slices.ContainsFunc(l.pools, func(n poolNodes) bool {
 			return n.controller != n.wasController && len(n.Current) > 0
@@ -109,7 +109,7 @@ func (s *State) voters() []int32 {
 }
 
 // controllerIDs returns the sorted IDs of the desired controllers.
-func (l *layout) controllerIDs() []int32 {
+func (l *nodeAssignment) controllerIDs() []int32 {
 	var ids []int32
 	for _, n := range l.pools {
 		if n.controller {
@@ -156,7 +156,7 @@ func (n *poolNodes) explainControllerRefusal() string {
 // none.
 func (p *Plan) describeRefusedControllerChanges() string {
 	var refusals []string
-	for _, n := range p.layout.pools {
+	for _, n := range p.nodeAssignment.pools {
 		if n.refusal != "" {
 			refusals = append(refusals, n.refusal)
 		}

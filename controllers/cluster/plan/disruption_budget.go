@@ -106,8 +106,8 @@ func minAvailable(b *policyv1.PodDisruptionBudget) int {
 	return b.Spec.MinAvailable.IntValue()
 }
 
-// NodesToEvict returns the nodes that an eviction could hit, as input for the decision which evictions are safe. These are the
-// given nodes, except for new nodes that cannot get a pod. pods is the number of pods that the PDB covers.
+// NodesToEvict returns the Kafka nodes that the PDB counts: the given nodes, except for new nodes that cannot get a pod. The
+// caller then decides which of these nodes could safely be evicted. pods is the number of pods that the PDB covers.
 func (p *Plan) NodesToEvict(s *State, nodes []rolling.Node) (counted []rolling.Node, pods int) {
 	getsNoPod := map[int32]bool{}
 	for _, n := range p.Nodes {
@@ -139,7 +139,7 @@ func (p *Plan) expectedPodCount(s *State) int {
 		delete(names, n.Pod)
 	}
 	// Pods of leaving nodes that still terminate do not count.
-	for _, l := range p.layout.leaving {
+	for _, l := range p.nodeAssignment.leaving {
 		if !l.staysController {
 			delete(names, nodepool.PodName(s.Kafka.Name, l.pool, l.id))
 		}

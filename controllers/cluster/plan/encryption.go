@@ -15,8 +15,8 @@ import (
 // through a series of stages, from brokerconfig.Plain (the lowest) to brokerconfig.Encrypted (the highest). Each stage takes
 // one rolling restart.
 type encryption struct {
-	// stage is the stage that nodes get with their next restart, and lowestStage is the lowest stage that any node is in.
-	stage, lowestStage brokerconfig.EncryptionStage
+	// stage is the stage that nodes get with their next restart, and lowestStageInUse is the lowest stage of any node.
+	stage, lowestStageInUse brokerconfig.EncryptionStage
 	// targetStage is the stage that the cluster moves to.
 	targetStage brokerconfig.EncryptionStage
 	// refusal says why a cluster that is not running yet must not start; empty if it may start.
@@ -37,7 +37,7 @@ func (p *Plan) decideEncryption(s *State) encryption {
 		// Somebody created pods by hand. The stages are too far apart for all nodes to connect, so move all nodes to the median
 		// stage.
 		e := stages[len(stages)/2]
-		return encryption{stage: e, lowestStage: lowest, targetStage: e}
+		return encryption{stage: e, lowestStageInUse: lowest, targetStage: e}
 	}
 	// Without the annotation, a plain cluster stays plain, and any other cluster moves on to full encryption.
 	target := brokerconfig.Plain
@@ -47,7 +47,7 @@ func (p *Plan) decideEncryption(s *State) encryption {
 	if s.NoCertManager {
 		target = min(target, highest) // without cert-manager, there are no certificates for a higher stage
 	}
-	return encryption{stage: nextStage(lowest, highest, target), lowestStage: lowest, targetStage: target}
+	return encryption{stage: nextStage(lowest, highest, target), lowestStageInUse: lowest, targetStage: target}
 }
 
 // hasNeverRun reports whether a cluster is new and has no ready pod. Its nodes can then go straight to any stage.
@@ -66,7 +66,7 @@ func (s *State) initialEncryption() encryption {
 	if s.Kafka.Annotations[apiv1.AnnotationEncryption] == "false" || s.NoCertManager && !needsCertificates {
 		stage = brokerconfig.Plain
 	}
-	e := encryption{stage: stage, lowestStage: stage, targetStage: stage}
+	e := encryption{stage: stage, lowestStageInUse: stage, targetStage: stage}
 	if needsCertificates && s.NoCertManager {
 		e.refusal = fmt.Sprintf("Kafka %s: it asks for encryption or authorization, which need certificates, and no node starts without them: %s",
 			s.Kafka.Name, s.explainHowToEnableCertificates())
@@ -102,7 +102,7 @@ func (p *Plan) encryptionStages(s *State) []brokerconfig.EncryptionStage {
 			continue
 		}
 		// A missing pod is recreated from the copy that was stored when the node last ran.
-		if stored := s.lastObjectsOf(n.Pod); stored.Pod != nil {
+		if stored := s.lastPartsOf(n.Pod); stored.Pod != nil {
 			stages = append(stages, brokerconfig.EncryptionOf(stored.Pod))
 		}
 	}
@@ -114,7 +114,7 @@ func (e encryption) usesTemporaryPorts() bool {
 	isIntermediate := func(stage brokerconfig.EncryptionStage) bool {
 		return stage > brokerconfig.Plain && stage < brokerconfig.Encrypted
 	}
-	return isIntermediate(e.stage) || isIntermediate(e.lowestStage)
+	return isIntermediate(e.stage) || isIntermediate(e.lowestStageInUse)
 }
 
 // restartsToEncrypt is how many rolling restarts it takes to encrypt a plain cluster.
@@ -124,15 +124,15 @@ const restartsToEncrypt = int(brokerconfig.Encrypted)
 // Both results are empty once all connections are encrypted.
 func (p *Plan) describeEncryptionProgress(s *State) (reason, message string) {
 	switch e := p.encryption; {
-	case e.lowestStage == brokerconfig.Encrypted && e.targetStage == brokerconfig.Encrypted:
+	case e.lowestStageInUse == brokerconfig.Encrypted && e.targetStage == brokerconfig.Encrypted:
 		return "", ""
-	case s.NoCertManager && max(e.lowestStage, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[apiv1.AnnotationEncryption] != "false":
+	case s.NoCertManager && max(e.lowestStageInUse, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[apiv1.AnnotationEncryption] != "false":
 		return reasonEncryptingNodes, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " +
 			s.explainHowToEnableCertificates()
 	case e.stage != brokerconfig.Plain && e.targetStage == brokerconfig.Encrypted:
 		return reasonEncryptingNodes, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d",
 			e.stage, restartsToEncrypt)
-	case e.lowestStage != brokerconfig.Plain || e.stage != brokerconfig.Plain:
+	case e.lowestStageInUse != brokerconfig.Plain || e.stage != brokerconfig.Plain:
 		return reasonEncryptingNodes, fmt.Sprintf("the encryption between nodes is being removed, because the annotation %s is \"false\": %d more rolling restarts",
 			apiv1.AnnotationEncryption, max(e.stage, 1))
 	}
@@ -158,7 +158,7 @@ func (s *State) explainHowToEnableCertificates() string {
 
 // describeUnenforcedAuthorization returns a warning if the Kafka asks for authorization that is not in effect yet.
 func (p *Plan) describeUnenforcedAuthorization(s *State) string {
-	if !brokerconfig.Authorizes(s.Kafka, brokerconfig.Encrypted) || brokerconfig.Authorizes(s.Kafka, p.encryption.lowestStage) {
+	if !brokerconfig.Authorizes(s.Kafka, brokerconfig.Encrypted) || brokerconfig.Authorizes(s.Kafka, p.encryption.lowestStageInUse) {
 		return ""
 	}
 	return "clients are not restricted yet: spec.kafka.authorization takes effect when the connections between nodes are encrypted"

@@ -72,7 +72,7 @@ func TestUserIsToldWhatToDoWhenCertManagerIsUnavailable(t *testing.T) {
 			"not installed": {map[string]*corev1.Secret{}, "install cert-manager"},
 			"not permitted": {nil, "clusters.certificates"},
 		} {
-			p, s := &Plan{encryption: encryption{stage: lowest, lowestStage: lowest, targetStage: lowest}}, &State{Kafka: &apiv1.Kafka{}, Secrets: test.secrets, NoCertManager: true}
+			p, s := &Plan{encryption: encryption{stage: lowest, lowestStageInUse: lowest, targetStage: lowest}}, &State{Kafka: &apiv1.Kafka{}, Secrets: test.secrets, NoCertManager: true}
 			if _, message := p.describeEncryptionProgress(s); !strings.Contains(message, test.want) {
 				t.Errorf("%s, %s: %q does not say %q", lowest, name, message, test.want)
 			}
@@ -82,7 +82,7 @@ func TestUserIsToldWhatToDoWhenCertManagerIsUnavailable(t *testing.T) {
 
 func TestWarningSaysAuthorizationIsNotEnforcedUntilNodesUseTLS(t *testing.T) {
 	for lowest := brokerconfig.Plain; lowest <= brokerconfig.Encrypted; lowest++ {
-		p, s := &Plan{encryption: encryption{lowestStage: lowest}}, &State{Kafka: &apiv1.Kafka{}}
+		p, s := &Plan{encryption: encryption{lowestStageInUse: lowest}}, &State{Kafka: &apiv1.Kafka{}}
 		if message := p.describeUnenforcedAuthorization(s); message != "" {
 			t.Errorf("%s: without authorization it says %q", lowest, message)
 		}

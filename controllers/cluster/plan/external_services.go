@@ -21,16 +21,16 @@ import (
 // port. A broker that is being removed keeps its Services until its pod is gone.
 func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	var brokers []brokerpod.Input
-	nonBrokerPods, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
+	podsExceptDesiredBrokers, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
 	for _, n := range p.Nodes {
 		if n.Broker {
 			brokers = append(brokers, n.input)
-			delete(nonBrokerPods, n.Pod)
+			delete(podsExceptDesiredBrokers, n.Pod)
 		}
 	}
 	// If a listener and a Service template set the same annotation or label, the template's value is normally used. The last
 	// argument names the listeners whose own value is used instead.
-	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.services.listenersOverridingTemplate...)
+	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.serviceDecisions.listenersOverridingTemplate...)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,10 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(unused)) {
 		service := unused[name]
-		pod := nonBrokerPods[service.Labels[apiv1.LabelPodName]]
+		// A broker that is being removed, or is losing the broker role, is not a desired broker, but its pod may still serve
+		// clients. Such a pod has a label for each external listener, such as sluice.dev/listener-9094. Only external Services
+		// select pods by such a label, so the check of the selector keeps the internal Services from being deleted.
+		pod := podsExceptDesiredBrokers[service.Labels[apiv1.LabelPodName]]
 		inUse := pod != nil && brokerpod.HasLabelForAnyListener(pod.Labels)
 		if brokerpod.HasLabelForAnyListener(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
 			changes = append(changes, Change{Verb: Remove, Object: service, Reason: "its broker or its listener was removed"})
@@ -59,11 +62,11 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 // serviceChange returns the change that applies an external Service, unless the Service is up to date, or is withheld because
 // it might expose a broker more than the user intended.
 func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Change, _ error) {
-	if slices.Contains(p.services.withheld, desired.Name) {
+	if slices.Contains(p.serviceDecisions.withheld, desired.Name) {
 		return nil, nil
 	}
 	// Record on the Service that the template's annotations and labels take precedence over those of the listener.
-	if p.services.templateOverridesListener[desired.Name] {
+	if p.serviceDecisions.templateOverridesListener[desired.Name] {
 		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationPrecedence, precedenceTemplate)
 	}
 	existing := s.Services[desired.Name]
@@ -77,7 +80,7 @@ func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Chang
 	// They are copied only after the comparison above, so that they never cause an apply by themselves. Somebody else may have
 	// set them, as the AWS Load Balancer Controller does with the class of new Services.
 	desired.Spec.LoadBalancerClass = existing.Spec.LoadBalancerClass
-	for _, key := range p.services.keptAnnotations[desired.Name] {
+	for _, key := range p.serviceDecisions.keptAnnotations[desired.Name] {
 		if value, has := existing.Annotations[key]; has {
 			metav1.SetMetaDataAnnotation(&desired.ObjectMeta, key, value)
 		}
@@ -134,10 +137,10 @@ func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 			continue
 		}
 		var hosts []string
-		// During a restart, p.bootstrap also has earlier addresses, which may date from when the listener had another type.
-		// Record only the current addresses.
-		current := p.bootstrapAddresses(s, l)
-		for _, a := range p.bootstrap[l.Name] {
+		// While a broker restarts and its address is unknown, the addresses for the Kafka's status include earlier addresses,
+		// which may date from when the listener had another type. Record only the current addresses.
+		current := p.currentBootstrapAddresses(s, l)
+		for _, a := range p.bootstrapAddressesForStatus[l.Name] {
 			// If nothing waits for an address or a certificate, the certificates cover all bootstrap hosts.
 			if len(p.addressAndCertificateWaits) == 0 && slices.Contains(current, a) {
 				hosts = append(hosts, a.Host)

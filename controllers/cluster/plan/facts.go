@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// PublishedFacts builds the ConfigMap in which the caller is to publish the cluster's "facts", or returns nil if there is
-// nothing to write. The facts are the observed state of Kafka, such as its brokers and their replicas. The admission webhooks
+// PublishedFacts builds the desired ConfigMap with the cluster's "facts", which the caller then writes. It returns nil if there
+// is nothing to write. The facts are the observed state of Kafka, such as its brokers and their replicas. The admission webhooks
 // and the other controllers read the facts instead of asking Kafka.
 //
 // Values that could not be observed are left out. If Kafka did not answer at all, the previous facts stay, and are marked with

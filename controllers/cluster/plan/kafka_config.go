@@ -108,7 +108,8 @@ func (s *State) listenerNames() map[int64]string {
 	return names
 }
 
-// liveConfig returns the configs that the running brokers report.
+// liveConfig returns the configs that the running brokers report. Default has Kafka's cluster-wide default configs: the dynamic
+// broker configs that apply to all brokers, as set with kafka-configs.sh --entity-default.
 func liveConfig(observation observed.Cluster) brokerconfig.LiveConfig {
 	return brokerconfig.LiveConfig{Brokers: observation.Configs, Default: observation.Default, Features: observation.Features}
 }
@@ -120,7 +121,8 @@ type BrokerChange struct {
 	// DesiredCordon is the value that the broker's cordoned.log.dirs should have: "*", a list of log directories, or empty for
 	// no cordon.
 	DesiredCordon string
-	// IsCordoned reports whether the whole broker, rather than only some of its log directories, should be cordoned.
+	// IsCordoned is the desired state, not the observed state. It is true if the plan cordons the whole broker, rather than only
+	// some of its log directories.
 	IsCordoned bool
 	brokerconfig.BrokerChange
 }
@@ -139,8 +141,7 @@ func (p *Plan) BrokerChanges(observation observed.Cluster) []BrokerChange {
 	return changes
 }
 
-// DefaultChange returns the changes to Kafka's cluster-wide defaults: the dynamic broker configs that apply to all brokers,
-// as set with kafka-configs.sh --entity-default.
+// DefaultChange returns the operations that bring Kafka's cluster-wide default configs (see liveConfig) up to date.
 func (p *Plan) DefaultChange(observation observed.Cluster) []brokerconfig.Op {
 	return brokerconfig.DiffClusterWide(p.configFiles(), liveConfig(observation)).Ops
 }
@@ -161,6 +162,7 @@ func (p *Plan) IgnoredOptions() string {
 	listed := map[string]bool{}
 	var ignored []string
 	for _, n := range p.Nodes {
+		// n.config.Refused has the entries that Sluice itself leaves out. Kafka never sees them.
 		for _, r := range n.config.Refused {
 			if !listed[r.Key] {
 				listed[r.Key] = true

@@ -22,6 +22,9 @@ import (
 // A node's "parts" are its ConfigMap, its PVCs and its pod. They are stored in a ControllerRevision as soon as the pod exists.
 // Before a node is stopped for a change, its new parts are stored in a second ControllerRevision. So a node without a pod has
 // two ControllerRevisions if it is being restarted, and only one if its pod went missing for another reason.
+//
+// A pod's "revision annotation" is a different thing from a ControllerRevision: it is a hash that identifies the pod's
+// configuration, and brokerpod.Revision reads it. s.Revisions has the ControllerRevisions, by pod name.
 
 // controllerRevisionsOf returns the ControllerRevisions with a node's stored parts, the latest first.
 func (s *State) controllerRevisionsOf(pod string) []*appsv1.ControllerRevision {
@@ -58,9 +61,9 @@ func (s *State) Adoptions() []Change {
 // unknownRevision stands in for the revision annotation of a pod if the original value cannot be recovered.
 const unknownRevision = "unknown"
 
-// RestoreRevisions restores the revision annotation of pods that have lost it, for example to a mutating webhook. It changes
-// only the pods in s, and no ControllerRevision. That annotation identifies a pod's configuration, and without it the pod would
-// look outdated and be restarted again and again. The annotations are copied from the stored parts.
+// RestoreRevisions restores the revision annotation of the pods in s.Pods that have lost it, for example to a mutating webhook.
+// Without the annotation, a pod would look outdated and be restarted again and again. The annotations are copied from the pod in
+// the stored parts. Only s is changed, and nothing is written to Kubernetes.
 func (s *State) RestoreRevisions() {
 	for name, pod := range s.Pods {
 		if brokerpod.Revision(pod) != "" {
@@ -69,7 +72,7 @@ func (s *State) RestoreRevisions() {
 		s.Unannotated = append(s.Unannotated, name)
 		annotations := map[string]string{apiv1.AnnotationRevision: unknownRevision}
 		if revisions := s.controllerRevisionsOf(name); len(revisions) > 0 {
-			// Use the oldest revision, because the latest may describe the pod that is going to replace this pod.
+			// Use the oldest ControllerRevision, because the latest may describe the pod that is going to replace this pod.
 			if parts, err := brokerpod.DecodeControllerRevision(revisions[len(revisions)-1]); err == nil {
 				maps.Copy(annotations, parts.Pod.Annotations)
 			}
@@ -81,15 +84,16 @@ func (s *State) RestoreRevisions() {
 	slices.Sort(s.Unannotated)
 }
 
-// lastObjectsWithOwner returns the last parts of a node, with this Kafka as their owner. Their Pod is nil if no parts are known.
-func (s *State) lastObjectsWithOwner(name string) brokerpod.Parts {
-	return s.lastObjectsOf(name).OwnedBy(s.Kafka)
+// lastPartsWithOwnerSet returns the result of lastPartsOf, and sets this Kafka as the owner of the parts. Their Pod is nil if no
+// parts are known.
+func (s *State) lastPartsWithOwnerSet(name string) brokerpod.Parts {
+	return s.lastPartsOf(name).OwnedBy(s.Kafka)
 }
 
-// lastObjectsOf returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. The owner of the
+// lastPartsOf returns the parts of a node's existing pod or, if the pod is missing, its latest stored parts. The owner of the
 // parts may still be an earlier Kafka of the same name. Older versions of the operator stored no parts, so the parts of their
 // pods are derived from the pod itself.
-func (s *State) lastObjectsOf(name string) brokerpod.Parts {
+func (s *State) lastPartsOf(name string) brokerpod.Parts {
 	pod, revisions := s.Pods[name], s.controllerRevisionsOf(name)
 	if pod != nil && s.ownsPod(pod) {
 		i := slices.IndexFunc(revisions, func(r *appsv1.ControllerRevision) bool { return r.Name == brokerpod.ControllerRevisionName(pod) })
@@ -158,7 +162,8 @@ func (n *Node) partsToStore(s *State) []brokerpod.Parts {
 	return all
 }
 
-// controllerRevisionChanges returns the changes that store the parts of a node's pod and delete the node's obsolete revisions.
+// controllerRevisionChanges returns the changes that store the parts of a node's pod and delete the node's obsolete
+// ControllerRevisions.
 func (n *Node) controllerRevisionChanges(s *State) ([]Change, error) {
 	all := n.partsToStore(s)
 	if len(all) == 0 {
@@ -210,7 +215,7 @@ func PausedPlan(s *State) *Plan {
 				ID: id, Pool: pool.Name, Pod: nodepool.PodName(s.Kafka.Name, pool.Name, id), Broker: s.wasBroker(pool), Controller: s.wasController(pool),
 			}}
 			n.input = brokerpod.Input{Kafka: s.Kafka, Pool: pool, Node: n.Node, ClusterID: s.Kafka.Status.ClusterID}
-			n.useParts(s, s.lastObjectsWithOwner(n.Pod))
+			n.useParts(s, s.lastPartsWithOwnerSet(n.Pod))
 			p.Nodes = append(p.Nodes, n)
 		}
 	}

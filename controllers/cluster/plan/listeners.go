@@ -25,9 +25,10 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		}
 	}
 	for _, n := range p.Nodes {
-		if n.isBlockedByUnsafeService {
-			// Sluice refuses to create this broker's Service, which might be public by mistake. Waiting does not help, and
-			// another warning tells the user what to do.
+		if n.isBlockedByWithheldService {
+			// Sluice withholds (does not create) this new broker's load balancer Service. The Service lacks an annotation that
+			// other brokers' Services have, and that annotation may be what keeps a load balancer private. Waiting does not help,
+			// and another warning tells the user what to do.
 			continue
 		}
 		var missing string
@@ -37,9 +38,9 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		p.recordAddressWait(fmt.Sprint("broker ", n.ID), cmp.Or(n.podWaitsFor, missing))
 	}
 	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTimeout, now)
-	p.bootstrap = map[string][]apiv1.ListenerAddress{}
+	p.bootstrapAddressesForStatus = map[string][]apiv1.ListenerAddress{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
-		all := p.bootstrapAddresses(s, l)
+		all := p.currentBootstrapAddresses(s, l)
 		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
 		name := brokerpod.ExternalBootstrapName(p.kafka.Name, l)
 		// The bootstrap hosts of a node port listener are the brokers' hosts, and the loop above has already reported those
@@ -58,7 +59,7 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		slices.SortFunc(known, func(a, b apiv1.ListenerAddress) int {
 			return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
 		})
-		p.bootstrap[l.Name] = slices.Compact(known)
+		p.bootstrapAddressesForStatus[l.Name] = slices.Compact(known)
 	}
 }
 
@@ -70,8 +71,8 @@ func (p *Plan) recordAddressWait(who, missing string) {
 	}
 }
 
-// bootstrapAddresses returns a listener's bootstrap addresses, including incomplete addresses that lack a host or a port.
-func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.ListenerAddress) {
+// currentBootstrapAddresses returns a listener's bootstrap addresses, including addresses that still lack a host or a port.
+func (p *Plan) currentBootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.ListenerAddress) {
 	if !brokerconfig.IsExternal(l) {
 		return []apiv1.ListenerAddress{{Host: brokerpod.BootstrapServiceName(p.kafka.Name) + "." + p.kafka.Namespace + ".svc", Port: l.Port}}
 	}
@@ -95,7 +96,7 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 // which lead to any broker, and earlier bootstrap hosts that clients may have copied from the Kafka's status.
 func (p *Plan) clientFacingHosts(s *State, l apiv1.KafkaListener, pod string) []string {
 	hosts := slices.Concat(brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames, s.publishedHosts(l))
-	for _, a := range p.bootstrap[l.Name] {
+	for _, a := range p.bootstrapAddressesForStatus[l.Name] {
 		hosts = append(hosts, a.Host)
 	}
 	for _, n := range p.Nodes {
@@ -152,7 +153,7 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 func (p *Plan) awaitBootstrapCertificates() {
 	for _, n := range p.Nodes {
 		if covers, known := p.Certificates.CoversExternalHosts[n.ID]; known && !covers &&
-			!n.isBlockedByUnsafeService && len(p.addressAndCertificateWaits) == 0 {
+			!n.isBlockedByWithheldService && len(p.addressAndCertificateWaits) == 0 {
 			p.recordAddressWait(fmt.Sprint("broker ", n.ID), "a certificate with the bootstrap addresses")
 		}
 	}
@@ -162,10 +163,10 @@ func (p *Plan) awaitBootstrapCertificates() {
 func (p *Plan) listenerStatuses() (all []apiv1.ListenerStatus) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		var servers []string
-		for _, a := range p.bootstrap[l.Name] {
+		for _, a := range p.bootstrapAddressesForStatus[l.Name] {
 			servers = append(servers, brokerconfig.HostPort(a))
 		}
-		status := apiv1.ListenerStatus{Name: l.Name, Addresses: p.bootstrap[l.Name], BootstrapServers: strings.Join(servers, ",")}
+		status := apiv1.ListenerStatus{Name: l.Name, Addresses: p.bootstrapAddressesForStatus[l.Name], BootstrapServers: strings.Join(servers, ",")}
 		if trusted := cmp.Or(p.Certificates.ListenerChains[l.Name], p.Certificates.ClientsTrust); l.TLS && trusted != "" {
 			status.Certificates = []string{trusted}
 		}

@@ -42,6 +42,8 @@ func (p *Plan) metadataVolumes() map[string][]int64 {
 			continue
 		}
 		for _, v := range brokerconfig.Volumes(n.pool, n.Node) {
+			// v.Metadata marks the volume that holds the log, or that will hold it if the node is new. n.MetadataVolume is empty
+			// until the node has a log, so comparing the names leaves out the new nodes.
 			if v.Metadata && v.Name == n.MetadataVolume && !slices.Contains(all[n.Pool], v.ID) {
 				all[n.Pool] = append(all[n.Pool], v.ID)
 			}
@@ -50,8 +52,8 @@ func (p *Plan) metadataVolumes() map[string][]int64 {
 	return all
 }
 
-// describeUnmovedMetadataLogs returns a warning about the nodes whose metadata log is not on the volume that has kraftMetadata:
-// shared. Sluice never moves an existing metadata log. The result is empty if there are no such nodes.
+// describeUnmovedMetadataLogs returns a warning about the nodes whose metadata log is not on the volume that the spec marks with
+// "kraftMetadata: shared". Sluice never moves an existing metadata log. The result is empty if there are no such nodes.
 func (p *Plan) describeUnmovedMetadataLogs() string {
 	var messages []string
 	for _, n := range p.Nodes {

@@ -37,9 +37,9 @@ type poolNodes struct {
 	refusal string
 }
 
-// layout is the assignment of node IDs to pools that the specs ask for. It does not yet consider that a scale-down may have to
-// wait for brokers to be emptied.
-type layout struct {
+// nodeAssignment is the assignment of node IDs to pools that the specs ask for. It does not yet consider that a scale-down may
+// have to wait for brokers to be emptied.
+type nodeAssignment struct {
 	pools []poolNodes
 	// leaving are the nodes whose removal is committed (recorded in the pool's status) but not complete, by ID.
 	leaving map[int32]leavingNode
@@ -65,6 +65,9 @@ func (s *State) currentIDs() map[string][]int32 {
 		reserve(p.Name, current[p.Name])
 	}
 	for _, p := range s.Pools {
+		// idsWithObjects returns the IDs of the nodes that still have a pod (even a terminating pod), a ConfigMap, or a PVC that
+		// is deleted with its node. These IDs do not become current here. They are only reserved, so that no other pool claims
+		// them through its old PVCs below.
 		reserve(p.Name, s.idsWithObjects(p))
 	}
 	for _, c := range slices.SortedFunc(maps.Values(s.Claims), newestFirst) {
@@ -89,10 +92,10 @@ func newestFirst(a, b *corev1.PersistentVolumeClaim) int {
 
 // assignNodes assigns node IDs to the pools. registration has the brokers that are registered with Kafka. restored has the
 // brokers whose committed removal must be undone because they got replicas again, as a map from broker ID to pool name.
-func assignNodes(s *State, registration observed.Value[observed.Registration], restored map[int32]string) layout {
+func assignNodes(s *State, registration observed.Value[observed.Registration], restored map[int32]string) nodeAssignment {
 	var pools []nodepool.Pool
 	registered, answered := registration.Get()
-	out := layout{leaving: map[int32]leavingNode{}}
+	out := nodeAssignment{leaving: map[int32]leavingNode{}}
 	current := map[int32]bool{}
 	currentIDs := s.currentIDs()
 	for _, pool := range s.Pools {
@@ -162,22 +165,22 @@ func (s *State) hasBrokersToAsk(currentIDs map[string][]int32) bool {
 
 // desiredBrokers returns the IDs of all desired brokers. added has the IDs of those that are not brokers yet: new nodes, and
 // existing nodes that gain the broker role.
-func (l layout) desiredBrokers() (desired, added []int32) {
-	for _, n := range l.pools {
+func (l nodeAssignment) desiredBrokers() (desired, added []int32) {
+	for _, poolNodes := range l.pools {
 		switch {
-		case !n.broker:
+		case !poolNodes.broker:
 			continue
-		case n.wasBroker:
-			added = append(added, n.Added...)
+		case poolNodes.wasBroker:
+			added = append(added, poolNodes.Added...)
 		default:
-			added = append(added, n.Desired...)
+			added = append(added, poolNodes.Desired...)
 		}
-		desired = append(desired, n.Desired...)
+		desired = append(desired, poolNodes.Desired...)
 	}
 	return desired, added
 }
 
-// PoolsToKeep returns the pools that still need the finalizer. It is named for what the finalizer does: it keeps a deleted pool
+// PoolsToKeep returns the pools that lack the finalizer and must get it. If a pool is deleted later, the finalizer keeps the pool
 // until its brokers are empty.
 func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
@@ -192,9 +195,9 @@ func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
 // PoolsToRelease returns the deleted pools whose finalizer can be removed, because their nodes are gone.
 func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
 	var pools []*apiv1.KafkaNodePool
-	for _, n := range p.layout.pools {
-		pool := s.Pool(n.pool.Name)
-		if pool.DeletionTimestamp != nil && len(n.Current) == 0 && len(s.idsWithObjects(pool)) == 0 && controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
+	for _, poolNodes := range p.nodeAssignment.pools {
+		pool := s.Pool(poolNodes.pool.Name)
+		if pool.DeletionTimestamp != nil && len(poolNodes.Current) == 0 && len(s.idsWithObjects(pool)) == 0 && controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
 			pools = append(pools, pool)
 		}
 	}
@@ -263,11 +266,11 @@ func desiredStatusOf(n poolNodes, ids []int32, broker bool) desiredPoolStatus {
 
 // describePoolsAwaitingIDs says which pools get no new nodes while Kafka does not answer; empty if there are none.
 func (p *Plan) describePoolsAwaitingIDs(observation observed.Cluster) string {
-	if len(p.layout.poolsAwaitingIDs) == 0 {
+	if len(p.nodeAssignment.poolsAwaitingIDs) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("new nodes of the node pools %s are created when a broker answers: only Kafka knows which node IDs are in use (%v)",
-		strings.Join(p.layout.poolsAwaitingIDs, ", "), observation.Registration.Err())
+		strings.Join(p.nodeAssignment.poolsAwaitingIDs, ", "), observation.Registration.Err())
 }
 
 // describeIgnoredPools names s.OtherPools, the pools that have this cluster's label but the cluster ID of another Kafka in their

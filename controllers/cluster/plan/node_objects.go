@@ -75,12 +75,13 @@ func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observatio
 		n.Next.Pod, n.Err = brokerpod.Pod(n.input)
 	}
 	if n.Err == nil {
-		n.desiredRevision = brokerpod.Revision(n.Next.Pod)
+		n.revisionFromSpec = brokerpod.Revision(n.Next.Pod)
 	}
 	n.pvcsOfVolumesAddedBack = s.pvcsOfVolumesAddedBack(n)
 	if len(p.Problems) > 0 || n.Err != nil || n.Incomplete || s.changeEndangersDisks(n, observation) {
 		n.Next.Pod = nil
-		n.useParts(s, s.lastObjectsWithOwner(n.Pod))
+		// The node keeps its stored parts, with this Kafka set as their owner.
+		n.useParts(s, s.lastPartsWithOwnerSet(n.Pod))
 		return
 	}
 	n.Next.Claims = n.pvcs
@@ -88,7 +89,7 @@ func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observatio
 	n.lacksCertificate = s.lacksCertificate(n, observation.At)
 	if s.shouldUseNextParts(n) {
 		n.useNextParts()
-	} else if parts := s.lastObjectsWithOwner(n.Pod); parts.Pod != nil {
+	} else if parts := s.lastPartsWithOwnerSet(n.Pod); parts.Pod != nil {
 		n.useParts(s, parts)
 	} else {
 		n.useNextParts()
@@ -105,8 +106,9 @@ func (s *State) changeEndangersDisks(n *Node, observation observed.Cluster) bool
 //
 //   - A node whose pod already runs with the next parts.
 //   - A new node, which has no stored parts.
-//   - A node that the operator stopped for a change, which has both its old and its new parts stored. If the user has corrected
-//     the change since then, the node gets the corrected parts.
+//   - A node that the operator stopped for a change. Such a node has two ControllerRevisions: one with the parts that it last
+//     ran with, and one with its next parts as they were when it was stopped. If the user has corrected the change since then,
+//     the node gets the corrected parts.
 //   - A controller with the cluster's metadata on an ephemeral volume, once a user has deleted its pod. The operator never
 //     restarts such a controller itself.
 func (s *State) shouldUseNextParts(n *Node) bool {

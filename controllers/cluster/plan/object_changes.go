@@ -48,8 +48,8 @@ type Changes struct {
 	External []Change
 	// Certificates has the changes to issuers, certificates and trusted CAs.
 	Certificates []Change
-	// Kept has the patches for the PVCs that are kept after their nodes or volumes are removed. The patches protect these PVCs
-	// from deletion, and record which volumes were removed.
+	// Kept is a list of patches for the PVCs that are retained after their nodes or volumes are removed. The patches protect
+	// these PVCs from deletion, and record which volumes were removed.
 	Kept []Change
 	// Nodes has the changes to each node's objects, in the order in which they must be made. The key is the index in
 	// Plan.Nodes.
@@ -69,6 +69,7 @@ func (p *Plan) Changes(s *State) (Changes, error) {
 		if err := p.clusterChanges(s, &out); err != nil {
 			return out, err
 		}
+		// Collect the patches for the retained PVCs.
 		out.Kept = append(p.retainPVCsOfRemovedNodes(s), p.annotateRemovedVolumes(s)...)
 		out.Kept = append(out.Kept, p.protectUnusedPVCs(s, out.Kept)...)
 	}
@@ -102,7 +103,7 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	for _, annotation := range p.optInAnnotations {
 		metav1.SetMetaDataAnnotation(&services[0].ObjectMeta, annotation, "true")
 	}
-	p.services.recordPrecedence(services[0])
+	p.serviceDecisions.recordPrecedence(services[0])
 	if out.External, err = p.externalServiceChanges(s); err != nil {
 		return err
 	}
@@ -175,7 +176,7 @@ func (n *Node) pvcChanges(s *State) []Change {
 	for _, desired := range n.pvcs {
 		pvc := s.Claims[desired.Name]
 		if pvc == nil {
-			mounted := slices.ContainsFunc(s.lastObjectsOf(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
+			mounted := slices.ContainsFunc(s.lastPartsOf(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
 			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no PVC", WasMounted: mounted})
 		} else if resized, why := brokerpod.UpdatedPVC(pvc, desired); resized != nil {
 			changes = append(changes, Change{Verb: Patch, Object: resized, Live: pvc, Reason: strings.Join(why, ", ")})

@@ -13,15 +13,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
 
-// This file decides which pods need a restart, and why. A pod is outdated if its revision, a hash that identifies its
-// configuration, differs from the revision of Node.Next.Pod, the pod that would replace it.
+// This file decides which pods need a restart, and why. A revision is a hash that identifies a pod's configuration. A pod is
+// outdated if its revision differs from Node.revisionFromSpec, the revision that the Kafka and the pool ask for. Normally that is
+// also the revision of Node.Next.Pod, the pod that would replace the outdated pod. But while the node must not change, Next.Pod
+// is nil and only revisionFromSpec is set. The pod is then reported as outdated, but is not restarted.
 
 // outdatedPods names the pods that have yet to be restarted.
 func (p *Plan) outdatedPods(s *State) []string {
 	var outdated []string
 	for _, n := range p.Nodes {
 		pod := s.Pods[n.Pod]
-		if IsLive(pod) && !n.restartLosesMetadata && n.desiredRevision != "" && n.desiredRevision != brokerpod.Revision(pod) ||
+		if IsLive(pod) && !n.restartLosesMetadata && n.revisionFromSpec != "" && n.revisionFromSpec != brokerpod.Revision(pod) ||
 			s.isRestartRequested(n) || n.addressChange.causesRestart {
 			outdated = append(outdated, n.Pod)
 		}
@@ -43,7 +45,7 @@ func (p *Plan) NeedsRestart(s *State) bool {
 // certificate or another object that it needs.
 func (n Node) revisionAfterRestart(pod *corev1.Pod) string {
 	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.restartLosesMetadata ||
-		n.desiredRevision == brokerpod.Revision(pod)) {
+		n.revisionFromSpec == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
 	}
 	if n.Next.Pod == nil {
@@ -69,7 +71,7 @@ func (s *State) isRestartRequested(n Node) bool {
 // restartReason says why a node is restarted, in terms of the user's resources. The result is empty if the configuration with
 // which the pod was created is unknown, because older versions of the operator did not store it.
 func (s *State) restartReason(n Node) string {
-	pod, previous := s.Pods[n.Pod], s.lastObjectsOf(n.Pod) // previous has the pod and the ConfigMap that the node started with
+	pod, previous := s.Pods[n.Pod], s.lastPartsOf(n.Pod) // previous has the pod and the ConfigMap that the node started with
 	switch {
 	case n.addressChange.isDueFor(pod):
 		return "it " + n.addressChange.difference
@@ -103,6 +105,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 			continue // other restarts do not wait for it
 		}
 		pod := s.Pods[n.Pod]
+		// Requested means that the node must be restarted even if its revision stays the same.
 		entry := rolling.Node{
 			ID: n.ID, Pod: n.Pod, Broker: n.Broker, Controller: n.Controller, State: podState(pod),
 			DesiredRevision: n.revisionAfterRestart(pod), Requested: s.isRestartRequested(n),
@@ -110,7 +113,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 		if pod != nil {
 			entry.Broker, entry.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
 			entry.Revision, entry.Starting, entry.Failed = brokerpod.Revision(pod), isStarting(pod, now), isCrashLooping(pod)
-			// CordonedMachines has the cordoned Kubernetes nodes.
+			// Overdue means that the pod is stuck terminating. CordonedMachines has the cordoned Kubernetes nodes.
 			entry.Overdue, entry.OnCordonedKubernetesNode = isStuckTerminating(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
 		// Two kinds of pods are not restarted. A pod with a terminating PVC would lose that PVC. A pod that delays the start of

@@ -32,21 +32,22 @@ type Plan struct {
 	kafka *apiv1.Kafka
 	// optInAnnotations lists the opt-in annotations that are in effect.
 	optInAnnotations []string
-	// bootstrap has the bootstrap addresses of each listener, by listener name.
-	bootstrap map[string][]apiv1.ListenerAddress
+	// bootstrapAddressesForStatus has the bootstrap addresses to list in the Kafka's status, by listener name. While some current
+	// addresses are unknown, it also has the earlier addresses.
+	bootstrapAddressesForStatus map[string][]apiv1.ListenerAddress
 	// addressAndCertificateWaits has a message for each broker or listener that waits for an address or a certificate.
 	addressAndCertificateWaits []string
 	// addressOverdue reports that the wait for addresses has lasted so long that it will probably not end by itself.
 	addressOverdue bool
-	// services has the decisions about the Services of external listeners. For example, a load balancer is withheld (not
+	// serviceDecisions has the decisions about the Services of external listeners. For example, a load balancer is withheld (not
 	// created) if it might be public by mistake.
-	services externalServices
+	serviceDecisions externalServices
 	// warningsAboutSettings are warnings about settings that are not in effect.
 	warningsAboutSettings []Warning
-	// layout is the assignment of node IDs to node pools.
-	layout     layout
-	versions   versions
-	encryption encryption
+	// nodeAssignment is the assignment of node IDs to node pools.
+	nodeAssignment nodeAssignment
+	versions       versions
+	encryption     encryption
 	// Certificates says which certificates the nodes need, and which CAs they trust.
 	Certificates clustercerts.Decision
 	// ScaleDown is the decision about the brokers to remove: which to cordon, which to drain, and which are "held", that is,
@@ -102,10 +103,13 @@ type Node struct {
 	// must not change, or if no pod can be rendered, in which case Err says why.
 	Next brokerpod.Parts
 	Err  error
-	// desiredRevision is the revision that the Kafka and the pool ask for, even if the node cannot be restarted with it yet. A
-	// revision is a hash that identifies a pod's configuration.
-	desiredRevision string
-	// parts are the parts that the node uses until its next restart. configMap, pvcs and DesiredPod are derived from them.
+	// revisionFromSpec is the revision that the Kafka and the pool ask for, even if the node cannot be restarted with it yet. A
+	// revision is a hash that identifies a pod's configuration. A changed load balancer address has its own restart rules (see
+	// addressChange), so in that case revisionFromSpec is set to the revision of the running pod.
+	revisionFromSpec string
+	// parts are the parts that the node uses until its next restart. configMap, pvcs and DesiredPod are derived from them. So
+	// DesiredPod is the pod to create if the node's pod is missing right now. Normally that is the pod that the node last ran
+	// with. For a node that is new or is being restarted, it is Next.Pod.
 	parts      brokerpod.Parts
 	configMap  *corev1.ConfigMap
 	pvcs       []*corev1.PersistentVolumeClaim
@@ -126,8 +130,9 @@ type Node struct {
 	// podWaitsFor describes what the next pod waits for, such as "the address of Service x" or "a certificate for ...". It is
 	// empty if no address or certificate is missing.
 	podWaitsFor string
-	// isBlockedByUnsafeService reports that the node is a new broker, which does not start because its load balancer is withheld.
-	isBlockedByUnsafeService bool
+	// isBlockedByWithheldService reports that the node is a new broker, which does not start because its load balancer is
+	// withheld.
+	isBlockedByWithheldService bool
 	// addressChange says how the addresses that the running broker advertises differ from advertisedAddresses.
 	addressChange addressChange
 	// addressTypes lists the types of the broker's advertised addresses, such as ExternalIP/IPv4. It is stored in an annotation
@@ -177,7 +182,9 @@ type Evidence struct {
 	RefusedOptions map[string]string
 }
 
-// UpdateEvidence stores in e what the next plan needs to know from this plan.
+// UpdateEvidence stores in e what the next plan needs to know from this plan. Packages scaledown and autorebalance each return
+// that state in a field named Memory. The next call of Decide passes it back to them, as PreviousEvidence and as RetryState
+// respectively.
 func (p *Plan) UpdateEvidence(e *Evidence) {
 	e.scaleDown, e.rebalance, e.demotionWaitStart = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotionWaitStart
 	e.addressChanges = p.addressChanges()
@@ -190,18 +197,20 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.noNetworkPolicy = opts.NoNetworkPolicy
 	p.decideOptIns(s)
 	skipScaleDownCheck := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
+	// Skip turns off the check that brokers are empty. Interval is how long a cordoned broker must stay empty before it is
+	// removed, and UncordonedInterval is that time for a broker that cannot be cordoned.
 	in := scaledown.Input{
 		Pods: s.podsForScaleDown(), Observed: observation, VersionSupportsCordons: p.versions.supportsCordon(),
 		Skip: skipScaleDownCheck, PreviousEvidence: evidence.scaleDown, Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
 	}
-	p.layout = assignNodes(s, observation.Registration, nil)
-	in.RemovalCommitted = p.layout.leavingBrokers()
+	p.nodeAssignment = assignNodes(s, observation.Registration, nil)
+	in.RemovalCommitted = p.nodeAssignment.leavingBrokers()
 	p.Departure = scaledown.FinishRemoval(in)
-	if p.Restored = p.layout.brokersToRestore(p.Departure); len(p.Restored) > 0 {
-		p.layout = assignNodes(s, observation.Registration, p.Restored)
-		in.RemovalCommitted = p.layout.leavingBrokers()
+	if p.Restored = p.nodeAssignment.brokersToRestore(p.Departure); len(p.Restored) > 0 {
+		p.nodeAssignment = assignNodes(s, observation.Registration, p.Restored)
+		in.RemovalCommitted = p.nodeAssignment.leavingBrokers()
 	}
-	in.RemovalRequested, in.LosingRole = p.layout.brokersToRemove(s)
+	in.RemovalRequested, in.LosingRole = p.nodeAssignment.brokersToRemove(s)
 	p.ScaleDown = scaledown.Decide(in)
 	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missingRoles := validate(s, p.kafka)
@@ -211,10 +220,10 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	}
 	p.LacksPools = len(faults) == 0 && len(missingRoles) > 0 && s.Kafka.Status.ClusterID == ""
 	p.decideExternalServices(s)
-	desiredBrokers, addedBrokers := p.layout.desiredBrokers()
+	desiredBrokers, addedBrokers := p.nodeAssignment.desiredBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{
 		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: desiredBrokers, JustAdded: addedBrokers,
-		Observed: observation, NoRebalanceReconciler: opts.NobodyMoves, RetryState: evidence.rebalance, UnableToStart: p.services.blockedBrokers,
+		Observed: observation, NoRebalanceReconciler: opts.NobodyMoves, RetryState: evidence.rebalance, UnableToStart: p.serviceDecisions.blockedBrokers,
 	})
 	p.decideNodes(s)
 	p.postponeCordonsUntilDemoted(s.Kafka, observation, evidence.demotionWaitStart)
@@ -252,6 +261,7 @@ func (p *Plan) After(s *State, o Outcome) *Plan {
 		n.Incomplete = n.Incomplete || slices.Contains(o.Incomplete, n.ID)
 	}
 	if o.RebalanceUnchanged {
+		// Keep the previous status, and clear Moving, which is the message of the Kafka's Rebalancing condition.
 		after.Rebalance.Status, after.Rebalance.Moving = s.Kafka.Status.AutoRebalance, ""
 	}
 	return &after
@@ -260,6 +270,7 @@ func (p *Plan) After(s *State, o Outcome) *Plan {
 // mustRemovalsWait reports whether no node may be removed yet: a broker is not known to be empty, the removal waits for a
 // rebalance, or the resources are invalid.
 func (p *Plan) mustRemovalsWait() bool {
+	// RemovalWaits is a message that says why empty brokers must wait for a rebalance, or "".
 	return len(p.ScaleDown.Held) > 0 || p.Rebalance.RemovalWaits != "" || len(p.Problems) > 0
 }
 
@@ -267,7 +278,7 @@ func (p *Plan) mustRemovalsWait() bool {
 // node loses the broker role, but new nodes are still added.
 func (p *Plan) decideNodes(s *State) {
 	removalsWait := p.mustRemovalsWait()
-	for _, n := range p.layout.pools {
+	for _, n := range p.nodeAssignment.pools {
 		desired := n.Desired
 		if removalsWait && len(n.Removed) > 0 {
 			desired = slices.Sorted(slices.Values(append(slices.Clone(n.Current), n.Added...)))
@@ -315,7 +326,8 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 // NeedsWrites reports whether carrying out the plan writes anything to Kubernetes. If so, the caller plans again from uncached
 // reads. Status fields that only inform the user do not count as writes.
 func (p *Plan) NeedsWrites(s *State) bool {
-	// These controller pods need the permission to format their disks, or need it taken away.
+	// ControllerPods returns only the controller pods that need the permission to format their disks, and those that are done
+	// with the permission and need it taken away.
 	awaitingFormatting, doneFormatting := p.ControllerPods(s)
 	changes, err := p.Changes(s)
 	if err != nil || changes.Any() || len(p.Certificates.Reissue)+len(awaitingFormatting)+len(doneFormatting) > 0 ||
@@ -325,7 +337,7 @@ func (p *Plan) NeedsWrites(s *State) bool {
 	if len(p.Problems) > 0 {
 		return false
 	}
-	if len(p.Removed) > 0 || len(p.layout.leaving) > 0 {
+	if len(p.Removed) > 0 || len(p.nodeAssignment.leaving) > 0 {
 		return true
 	}
 	// The remaining writes are, in this order: the cluster ID, owner references for pods without an owner, finalizers to add to
@@ -336,6 +348,6 @@ func (p *Plan) NeedsWrites(s *State) bool {
 
 // AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
-	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.poolsAwaitingIDs) > 0 || len(p.Removed) > 0 ||
+	return len(p.ScaleDown.Cordon) > 0 || len(p.nodeAssignment.leaving) > 0 || len(p.nodeAssignment.poolsAwaitingIDs) > 0 || len(p.Removed) > 0 ||
 		len(p.addressAndCertificateWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(n Node) bool { return n.addressChange.isRecent })
 }

@@ -31,6 +31,8 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 		return conditions.ReadyFalse(apiv1.ReasonInvalidResourceException, message), !p.LacksPools
 	}
 	if p.NotStarted != nil {
+		// ErrLeftovers means that Kubernetes is still deleting the pods and PVCs of an earlier cluster with this name. That wait
+		// ends by itself. Every other reason is a fault.
 		return conditions.ReadyFalse(ReasonClusterNotStarted, p.NotStarted.Error()), !errors.Is(p.NotStarted, ErrLeftovers)
 	}
 	if p.versions.refusal != "" {
@@ -45,10 +47,10 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
 		return conditions.ReadyFalse(ReasonNoActiveController, err.Error()+". "+p.explainHowToCheckControllers()), false
 	}
-	if len(p.services.withheld) > 0 {
+	if len(p.serviceDecisions.withheld) > 0 {
 		return conditions.ReadyFalse(reasonServiceWithheld,
 			"clients cannot connect, because Sluice does not create these Services, which might be public by mistake: "+
-				words.List(p.services.withheld, words.DefaultListLimit)+". The warning with the same reason says what to do"), true
+				words.List(p.serviceDecisions.withheld, words.DefaultListLimit)+". The warning with the same reason says what to do"), true
 	}
 	if len(p.addressAndCertificateWaits) > 0 {
 		return conditions.ReadyFalse(ReasonAddressPending, words.List(p.addressAndCertificateWaits, words.DefaultListLimit)), p.addressOverdue
@@ -64,12 +66,14 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 	return slices.ContainsFunc(p.Nodes, func(n Node) bool {
 		pod := s.Pods[n.Pod]
 		switch state := podState(pod); {
-		case n.Err != nil, n.isBlockedByUnsafeService:
+		case n.Err != nil, n.isBlockedByWithheldService:
 			return true
 		case state == rolling.Missing && n.podWaitsFor != "":
 			return p.addressOverdue
 		case state == rolling.Missing:
-			// n.Incomplete means that the pod lacks something that it needs, such as an object that could not be written.
+			// A node that only waits for its certificate to be issued gets its pod eventually. Any other node is stuck if it has no
+			// pod to create, or if the pod lacks something that it needs (n.Incomplete), such as an object that could not be
+			// written.
 			return n.issuerWaitReason != certificateNotIssued && (n.DesiredPod == nil || n.Incomplete)
 		case state == rolling.Terminating:
 			return now.Sub(pod.DeletionTimestamp.Time) >= podStartTimeout
@@ -111,7 +115,7 @@ func (p *Plan) describeOutstandingChanges(s *State, observation observed.Cluster
 	if len(leaving) > 0 {
 		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.DefaultListLimit))
 	}
-	if pools := p.layout.poolsAwaitingIDs; len(pools) > 0 {
+	if pools := p.nodeAssignment.poolsAwaitingIDs; len(pools) > 0 {
 		all = append(all, "these node pools get new Kafka nodes once a broker reports which node IDs are free: "+words.List(pools, words.DefaultListLimit))
 	}
 	if configs := p.pendingConfigs; len(configs) > 0 {

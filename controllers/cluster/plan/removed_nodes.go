@@ -23,11 +23,9 @@ import (
 // Its pod is deleted, its broker is unregistered from Kafka, and finally its other objects are deleted. A node that only loses
 // the broker role, and stays as a controller, also counts as leaving.
 //
-// Plan.ScaleDown is the decision about brokers that are not leaving yet, because they must be emptied first. Plan.Departure,
-// of type scaledown.Removal, is the decision about the leaving brokers. Its list Gone has the brokers that are unregistered,
-// and its list Wait has the brokers that have yet to be found stopped, fenced and still empty.
-//
-// The type layout, which several functions here use, is the assignment of node IDs to pools.
+// Plan.ScaleDown is the decision about brokers that are not leaving yet, because they must be emptied first. Plan.Departure, of
+// type scaledown.Removal, is the decision about the leaving brokers. Its list Gone has the brokers that are unregistered. Its
+// list Wait has the brokers that stay registered until the operator has confirmed that they are stopped, fenced and still empty.
 
 // leavingNode is a node that is being removed, or that is losing its role as a broker.
 type leavingNode struct {
@@ -43,27 +41,27 @@ type leavingNode struct {
 // findLeavingNodes adds to out.leaving the nodes that still have objects although their pool's status has dropped them, and the
 // controllers that have lost the broker role but still run as brokers. current has the IDs of the nodes that the pools still
 // have.
-func (s *State) findLeavingNodes(out *layout, current map[int32]bool) {
-	for _, n := range out.pools {
-		for _, id := range s.idsWithObjects(n.pool) {
+func (s *State) findLeavingNodes(out *nodeAssignment, current map[int32]bool) {
+	for _, poolNodes := range out.pools {
+		for _, id := range s.idsWithObjects(poolNodes.pool) {
 			if current[id] {
 				continue
 			}
-			pod := nodepool.PodName(s.Kafka.Name, n.pool.Name, id)
+			pod := nodepool.PodName(s.Kafka.Name, poolNodes.pool.Name, id)
 			broker := true
 			if cm := s.ConfigMaps[pod]; cm != nil {
 				broker = cm.Labels[apiv1.LabelBrokerRole] != "false"
 			} else if p := s.Pods[pod]; p != nil {
 				broker = p.Labels[apiv1.LabelBrokerRole] != "false"
 			}
-			out.leaving[id] = leavingNode{id: id, pool: n.pool.Name, broker: broker}
+			out.leaving[id] = leavingNode{id: id, pool: poolNodes.pool.Name, broker: broker}
 		}
-		if n.broker || n.wasBroker {
+		if poolNodes.broker || poolNodes.wasBroker {
 			continue
 		}
-		for _, id := range n.Desired {
-			if broker, _ := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, n.pool.Name, id)); broker {
-				out.leaving[id] = leavingNode{id: id, pool: n.pool.Name, broker: true, staysController: true}
+		for _, id := range poolNodes.Desired {
+			if broker, _ := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, poolNodes.pool.Name, id)); broker {
+				out.leaving[id] = leavingNode{id: id, pool: poolNodes.pool.Name, broker: true, staysController: true}
 			}
 		}
 	}
@@ -71,14 +69,14 @@ func (s *State) findLeavingNodes(out *layout, current map[int32]bool) {
 
 // findStaleRegistrations adds to out.leaving the brokers that are still registered with Kafka although no pool has them as
 // brokers. Such a node is either only a controller by now, or it is fenced and has no pod.
-func (s *State) findStaleRegistrations(out *layout, current map[int32]bool, registered observed.Registration) {
+func (s *State) findStaleRegistrations(out *nodeAssignment, current map[int32]bool, registered observed.Registration) {
 	controllers := map[int32]string{}
-	for _, n := range out.pools {
-		if n.broker || n.wasBroker {
+	for _, poolNodes := range out.pools {
+		if poolNodes.broker || poolNodes.wasBroker {
 			continue
 		}
-		for _, id := range n.Desired {
-			controllers[id] = n.pool.Name
+		for _, id := range poolNodes.Desired {
+			controllers[id] = poolNodes.pool.Name
 		}
 	}
 	pods := s.podsForScaleDown()
@@ -94,7 +92,7 @@ func (s *State) findStaleRegistrations(out *layout, current map[int32]bool, regi
 	}
 }
 
-func (l layout) leavingBrokers() []int32 {
+func (l nodeAssignment) leavingBrokers() []int32 {
 	var ids []int32
 	for id, n := range l.leaving {
 		if n.broker {
@@ -106,7 +104,7 @@ func (l layout) leavingBrokers() []int32 {
 
 // brokersToRestore returns the leaving brokers whose removal must be undone because they have replicas, as a map from ID to pool
 // name. A node whose pool is not known is left out.
-func (l layout) brokersToRestore(d scaledown.Removal) map[int32]string {
+func (l nodeAssignment) brokersToRestore(d scaledown.Removal) map[int32]string {
 	poolByID := map[int32]string{}
 	for _, v := range d.Restore {
 		if pool := l.leaving[v.ID].pool; pool != "" {
@@ -118,15 +116,15 @@ func (l layout) brokersToRestore(d scaledown.Removal) map[int32]string {
 
 // brokersToRemove returns the brokers that are to be removed, and the brokers that are to lose the broker role. Neither change
 // is recorded in the pools' statuses yet.
-func (l layout) brokersToRemove(s *State) (removing, losingRole []int32) {
-	for _, n := range l.pools {
-		for _, id := range n.Removed {
-			broker, hasPod := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, n.pool.Name, id))
-			if broker || !hasPod && (n.wasBroker || n.broker) {
+func (l nodeAssignment) brokersToRemove(s *State) (removing, losingRole []int32) {
+	for _, poolNodes := range l.pools {
+		for _, id := range poolNodes.Removed {
+			broker, hasPod := s.runsAsBroker(nodepool.PodName(s.Kafka.Name, poolNodes.pool.Name, id))
+			if broker || !hasPod && (poolNodes.wasBroker || poolNodes.broker) {
 				removing = append(removing, id)
 			}
 		}
-		losingRole = append(losingRole, n.LosingBrokerRole...)
+		losingRole = append(losingRole, poolNodes.LosingBrokerRole...)
 	}
 	slices.Sort(removing)
 	slices.Sort(losingRole)
@@ -171,20 +169,20 @@ func (p *Plan) Deletions(s *State, unregistered []int32) [][]Change {
 	for _, id := range slices.Concat(p.Departure.Gone, unregistered) {
 		ids[id] = true
 	}
-	for id, l := range p.layout.leaving {
+	for id, l := range p.nodeAssignment.leaving {
 		if !l.broker {
 			ids[id] = true
 		}
 	}
 	deletions := make([][]Change, 0, len(ids))
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		deletions = append(deletions, p.layout.leaving[id].deletions(s))
+		deletions = append(deletions, p.nodeAssignment.leaving[id].deletions(s))
 	}
 	return deletions
 }
 
 // PoolOf names the pool of a leaving node; empty if it is not known.
-func (p *Plan) PoolOf(leaving int32) string { return p.layout.leaving[leaving].pool }
+func (p *Plan) PoolOf(leaving int32) string { return p.nodeAssignment.leaving[leaving].pool }
 
 // retainPVCsOfRemovedNodes returns the patches that keep the PVCs of removed nodes if their pool has deleteClaim: false. A user
 // may set that field in the same change as the scale-down. The PVCs are then still owned by the Kafka, and without the patches
@@ -255,8 +253,8 @@ func (p *Plan) finishRemovingLastBrokers(s *State) {
 
 // removesNodes reports whether any node has to be removed, or to lose its role as a broker.
 func (p *Plan) removesNodes() bool {
-	for _, n := range p.layout.pools {
-		if len(n.Removed)+len(n.LosingBrokerRole) > 0 {
+	for _, poolNodes := range p.nodeAssignment.pools {
+		if len(poolNodes.Removed)+len(poolNodes.LosingBrokerRole) > 0 {
 			return true
 		}
 	}
@@ -300,6 +298,7 @@ func (n poolNodes) describeLeftoverRemoveNodeIDs() string {
 // describeRemovalAwaitingRebalance returns a warning if brokers are already empty, but their removal still waits for a
 // rebalance.
 func (p *Plan) describeRemovalAwaitingRebalance() string {
+	// RemovalWaits is a message that says why empty brokers must wait for a rebalance, or "".
 	if p.Rebalance.RemovalWaits == "" || len(p.ScaleDown.Held) > 0 || !p.removesNodes() {
 		return ""
 	}

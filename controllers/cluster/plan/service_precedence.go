@@ -32,10 +32,10 @@ const (
 func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, conflicts []string) {
 	precedence, known := s.precedenceOf(l, services)
 	if precedence == precedenceListener {
-		p.services.listenersOverridingTemplate = append(p.services.listenersOverridingTemplate, l.Name)
+		p.serviceDecisions.listenersOverridingTemplate = append(p.serviceDecisions.listenersOverridingTemplate, l.Name)
 	}
 	for _, name := range services {
-		p.services.templateOverridesListener[name] = precedence == precedenceTemplate
+		p.serviceDecisions.templateOverridesListener[name] = precedence == precedenceTemplate
 	}
 	if len(conflicts) == 0 {
 		return
@@ -45,12 +45,12 @@ func (p *Plan) decidePrecedence(s *State, l apiv1.KafkaListener, services, confl
 	if !known {
 		// Withhold (do not create) the Services, because the wrong value could make them public.
 		for _, name := range services {
-			p.services.withhold(name)
+			p.serviceDecisions.withhold(name)
 		}
 		p.warn(reasonServiceWithheld, "%s. Its Services are not created again, because it is unknown which value they had. Remove one of the two values", conflict)
 		return
 	}
-	p.services.precedences = append(p.services.precedences, l.Name+"="+precedence)
+	p.serviceDecisions.precedences = append(p.serviceDecisions.precedences, l.Name+"="+precedence)
 	p.warn(reasonServiceTemplateConflict, "%s. The Services get the value of the %s. Remove the other value", conflict, precedence)
 }
 

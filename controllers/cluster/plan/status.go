@@ -25,11 +25,11 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.
 		status.KafkaVersion = p.versions.desired
 	}
 	status.KafkaNodePools = nil
-	for _, n := range p.layout.pools {
+	for _, poolNodes := range p.nodeAssignment.pools {
 		// Leave out a new pool that was refused because it would add controllers. The admission webhook treats each pool in
 		// this list as part of the cluster, so it would accept the refused pool the next time that the pool is applied.
-		if n.refusal == "" || len(n.Current) > 0 {
-			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
+		if poolNodes.refusal == "" || len(poolNodes.Current) > 0 {
+			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: poolNodes.pool.Name})
 		}
 	}
 	status.Listeners = p.listenerStatuses()
@@ -59,7 +59,7 @@ const (
 	reasonEncryptingNodes             = "EncryptingNodes"
 	reasonAuthorizationNotInEffect    = "AuthorizationNotInEffect"
 	ReasonCordonAwaitsMetadataVersion = "CordonAwaitsMetadataVersion"
-	ReasonCordonAwaitsDemotion        = "CordonAwaitsDemotion"
+	ReasonCordonAwaitsDemotion        = "CordonAwaitsDemotion" // the broker must first stop being a preferred leader
 	ReasonCordonRefused               = "CordonRefused"
 	ReasonCordonUnsupported           = "CordonUnsupported"
 	ReasonInvalidConfig               = apiv1.ReasonInvalidConfig
@@ -105,6 +105,7 @@ const (
 func (p *Plan) Conditions(s *State, observation observed.Cluster, reconcileErr error, extraWarnings []Warning) []apiv1.Condition {
 	ready, fault := p.readyCondition(s, observation, reconcileErr)
 	list := []apiv1.Condition{ready}
+	// Moving is the message of the Rebalancing condition, and MovingFor is its reason. Both are empty if no rebalance runs.
 	if moving := p.Rebalance.Moving; moving != "" {
 		list = append(list, Condition(apiv1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
 	}
@@ -171,7 +172,7 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 
 // PoolConditions returns the Warning conditions for the status of a pool.
 func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
-	n := p.layout.pools[slices.IndexFunc(p.layout.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
+	n := p.nodeAssignment.pools[slices.IndexFunc(p.nodeAssignment.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
 	var list []apiv1.Condition
 	if message := p.HeldMessage; message != "" && len(n.Removed)+len(n.LosingBrokerRole) > 0 {
 		list = append(list, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))

@@ -54,8 +54,8 @@ func (s *State) ObsoleteParts() []Change {
 
 const keepStrimziAwayAdvice = "keep Strimzi away from this Kafka, with its STRIMZI_CUSTOM_RESOURCE_SELECTOR or its watched namespaces"
 
-// Takeover returns the warning about a pending takeover, and changes nothing. The warning lists the steps that the user has to
-// take before Sluice can run a cluster of Strimzi.
+// Takeover builds the warning for a cluster that still belongs to Strimzi. The warning lists the steps that the user has to take
+// before Sluice can take the cluster over.
 func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
 		"Sluice starts its own when all are gone. Left to do: ", words.NounWithNames("pod", s.StrimziPods, words.DefaultListLimit))}
@@ -75,8 +75,8 @@ func (s *State) Takeover() Warning {
 	return w
 }
 
-// Contest returns the warning for a contested cluster, which both Strimzi and Sluice try to run. The warning says how to repair
-// the cluster.
+// Contest builds the warning for a cluster that both Strimzi and Sluice try to run (see IsContested). The warning says how to
+// repair the cluster.
 func (p *Plan) Contest(s *State, reconcileErr error) Warning {
 	message := fmt.Sprintf("Strimzi has created the StrimziPodSets %s for this cluster, which Sluice runs, and overwrites its objects. "+
 		"Sluice recreates missing pods as they were, and all changes wait. To repair this: %s; then %s",

@@ -127,7 +127,7 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 		return false
 	}
 	for _, n := range p.Nodes {
-		if n.isBlockedByUnsafeService && s.Pods[n.Pod] == nil {
+		if n.isBlockedByWithheldService && s.Pods[n.Pod] == nil {
 			// This new broker does not start while Sluice refuses to create its Service, which might be public by mistake. It
 			// will start with the desired version.
 			continue

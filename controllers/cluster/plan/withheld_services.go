@@ -43,13 +43,13 @@ type externalServices struct {
 	precedences []string
 }
 
-// decideExternalServices sets p.services, and adds warnings about the listeners' configuration.
+// decideExternalServices sets p.serviceDecisions, and adds warnings about the listeners' configuration.
 func (p *Plan) decideExternalServices(s *State) {
-	p.services = externalServices{keptAnnotations: map[string][]string{}, templateOverridesListener: map[string]bool{}}
+	p.serviceDecisions = externalServices{keptAnnotations: map[string][]string{}, templateOverridesListener: map[string]bool{}}
 	var brokers []brokerpod.Broker
-	for _, n := range p.layout.pools {
-		if n.broker || n.wasBroker {
-			brokers = append(brokers, brokerpod.BrokersOf(s.Kafka.Name, n.pool, n.Assignment)...)
+	for _, poolNodes := range p.nodeAssignment.pools {
+		if poolNodes.broker || poolNodes.wasBroker {
+			brokers = append(brokers, brokerpod.BrokersOf(s.Kafka.Name, poolNodes.pool, poolNodes.Assignment)...)
 		}
 	}
 	for i := range brokers {
@@ -62,7 +62,7 @@ func (p *Plan) decideExternalServices(s *State) {
 	}
 	for _, b := range brokers {
 		if b.IsNew && len(p.listenersWithWithheldService(b.Node)) > 0 {
-			p.services.blockedBrokers = append(p.services.blockedBrokers, b.ID)
+			p.serviceDecisions.blockedBrokers = append(p.serviceDecisions.blockedBrokers, b.ID)
 		}
 	}
 }
@@ -112,14 +112,15 @@ func (p *Plan) withholdLoadBalancers(s *State, l apiv1.KafkaListener, brokers []
 		case len(review.MissingAnnotations[b.ID]) == 0:
 		case !b.HasLoadBalancer:
 			isWithheld[b.ID] = true
-			p.services.withhold(name)
+			p.serviceDecisions.withhold(name)
 		case b.IsLeaving:
-			p.services.keptAnnotations[name] = review.MissingAnnotations[b.ID]
+			p.serviceDecisions.keptAnnotations[name] = review.MissingAnnotations[b.ID]
 		}
 	}
 	if ids, keys := review.MissingAnnotationsOf(func(id int32) bool { return isWithheld[id] }); len(ids) > 0 {
-		// A broker that is meant to be public needs the annotation too: in its entry in configuration.brokers, with a value such as
-		// "false".
+		// keys are the annotations that other brokers have and these brokers lack. Sluice cannot tell a forgotten annotation from
+		// a deliberate omission. To make a broker public on purpose, the user therefore has to set each of these annotations
+		// explicitly, to a value such as "false", in the broker's entry in configuration.brokers.
 		p.warn(reasonServiceWithheld, "listener %s: no load balancer is created for %s, because it might be public without the %s that other brokers have. "+
 			`Give each such broker an entry in configuration.brokers with all its annotations. If a broker should differ from the others, set another value there, such as "false"`,
 			l.Name, words.Brokers(ids, words.DefaultListLimit), words.NounWithNames("annotation", keys, words.DefaultListLimit))
@@ -143,7 +144,7 @@ func (s *State) hasRunAsBroker(pod string) bool {
 // withheld.
 func (p *Plan) listenersWithWithheldService(n nodepool.Node) (indexes []int) {
 	for i, l := range p.kafka.Spec.Kafka.Listeners {
-		if n.Broker && brokerconfig.IsExternal(l) && slices.Contains(p.services.withheld, brokerpod.BrokerServiceName(p.kafka.Name, n, l)) {
+		if n.Broker && brokerconfig.IsExternal(l) && slices.Contains(p.serviceDecisions.withheld, brokerpod.BrokerServiceName(p.kafka.Name, n, l)) {
 			indexes = append(indexes, i)
 		}
 	}
@@ -158,7 +159,7 @@ func (p *Plan) listenersWithWithheldService(n nodepool.Node) (indexes []int) {
 //     a copy of the Kafka with the listener disabled. Either way, the broker can still be restarted for other changes.
 func (p *Plan) decideAddresses(s *State, n *Node) *apiv1.Kafka {
 	listenerIndexes := p.listenersWithWithheldService(n.Node)
-	if n.isBlockedByUnsafeService = len(listenerIndexes) > 0 && slices.Contains(p.services.blockedBrokers, n.ID); n.isBlockedByUnsafeService {
+	if n.isBlockedByWithheldService = len(listenerIndexes) > 0 && slices.Contains(p.serviceDecisions.blockedBrokers, n.ID); n.isBlockedByWithheldService {
 		// The text completes the sentence "it waits for ..." in the Ready condition.
 		n.podWaitsFor = "its load balancer, see " + reasonServiceWithheld
 		return p.kafka
