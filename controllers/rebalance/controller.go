@@ -53,7 +53,9 @@ func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
 	opts = opts.withDefaults()
 	// opts.ImbalanceFor is how long the brokers' traffic must be uneven before partition leaders are changed.
 	return mgr.Add(&Controller{cached: mgr.GetCache(), minImbalanceDuration: opts.ImbalanceFor, onlyHealth: opts.OnlyHealth, env: driver.Env{
-		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(), Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
+		// Live and Cached are Kubernetes readers: Live asks the API server directly, and Cached uses the manager's cache.
+		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(),
+		Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
 		Dial: dial, DialStrimzi: dialStrimzi, CruiseControl: opts.CruiseControl, Locks: opts.Locks, Metrics: opts.Metrics, Clock: opts.Clock,
 	}})
 }

@@ -46,6 +46,8 @@ func (l *credentialReader) readClientCertificateSecret(ctx context.Context, data
 	if err != nil {
 		return err
 	}
+	// CertificateKey and KeyKey name the entries of the Secret that hold the certificate and the private key, such as "user.crt"
+	// and "user.key".
 	for _, name := range []string{l.CertificateKey, l.KeyKey} {
 		if len(secret[name]) == 0 {
 			return fmt.Errorf("the Secret %s/%s has no key %q: add the client's certificate and its private key under the configured keys",

@@ -29,9 +29,9 @@ type credentialReader struct {
 	root string
 }
 
-// Login does not connect to Kafka. It returns a function that reads the TLS and SASL settings for the connection, including
-// the certificates and credentials in the configured files and Secrets. The function reads them again on every call. Login
-// fails if a configured keystore or truststore is invalid.
+// Login returns a function that reads the credentials for the connection to Kafka: the TLS and SASL settings, including the
+// certificates in the configured files and Secrets. settings says where to find them, and the function reads them again on every
+// call. Login returns an error if a configured keystore or truststore is invalid.
 func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context.Context) (security.Config, error), error) {
 	l := &credentialReader{TopicOnlyLogin: settings, secrets: secrets}
 	return l.readSecurityConfig, l.checkStores()
@@ -39,8 +39,8 @@ func Login(settings options.TopicOnlyLogin, secrets client.Reader) (func(context
 
 // readSecurityConfig reads the configured files and Secrets, and returns the TLS and SASL settings for the connection to Kafka.
 func (l *credentialReader) readSecurityConfig(ctx context.Context) (security.Config, error) {
-	// data has the form of a Secret's data. It starts with the security protocol and the SASL settings, and the certificates
-	// are added to it.
+	// l.Data holds the security protocol and the SASL settings. Bytes returns them as a map[string][]byte, like the data of a
+	// Secret. The certificates are then added to that map.
 	data := l.Data.Bytes()
 	if l.TLS {
 		if err := errors.Join(l.readTrustedCAs(ctx, data), l.readClientCertificate(ctx, data)); err != nil {

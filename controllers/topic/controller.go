@@ -28,8 +28,7 @@ type Controller struct {
 	opts     Options
 	cache    cache.Cache
 	recorder events.Recorder
-	// kafkaWatcher starts and stops loops for Kafka resources. It is nil unless the boolean Options.Kafkas enables managing the
-	// topics of Kafka resources.
+	// kafkaWatcher starts and stops loops for Kafka resources. It is nil if managing the topics of Kafka resources is disabled.
 	kafkaWatcher    *kafkaWatcher
 	connections     *connection.Pool
 	reconcileConfig *reconcile.Config
@@ -75,7 +74,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 		return err
 	}
 	c.cache = mgr.GetCache()
-	if opts.Kafkas {
+	if opts.Kafkas { // managing the topics of Kafka resources is enabled
 		c.kafkaWatcher = newKafkaWatcher(c, mgr.GetCache(), mgr.GetRESTMapper())
 		if err := c.kafkaWatcher.registerInformer(); err != nil {
 			return err
@@ -114,7 +113,8 @@ func newController(
 		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
 		connections: &connection.Pool{
 			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
-			// RunsClusters is set if this process also runs brokers, and so has client certificates for them.
+			// RunsClusters is set if this operator also deploys Kafka clusters, and so has client certificates for their
+			// brokers.
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,
 		},
 		reconcileConfig: &reconcile.Config{
@@ -122,7 +122,9 @@ func newController(
 			Schema:   reconcile.NewStatusSchema(openAPI, opts.Clock),
 			Selector: opts.Selector, Alterable: opts.Alterable, UseFinalizers: opts.UseFinalizers, TopicOnly: opts.TopicOnly,
 			ResyncInterval: opts.ResyncInterval, UnreachableAfter: opts.UnreachableAfter,
-			OrphanUnreachable: opts.OrphanUnreachable, OrphanAfter: opts.OrphanAfter, Namespaced: opts.Namespaced || opts.TopicOnly,
+			OrphanUnreachable: opts.OrphanUnreachable, OrphanAfter: opts.OrphanAfter,
+			// Namespaced means that the process has no cluster-wide permissions, so it must not try to read Namespace objects.
+			Namespaced: opts.Namespaced || opts.TopicOnly,
 		},
 	}
 	controller.missingKafkaHandler = newMissingKafkaHandler(controller)

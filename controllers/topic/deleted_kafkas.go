@@ -23,8 +23,8 @@ import (
 //   - A KafkaTopic that is being deleted loses Sluice's finalizer, so that its deletion does not hang.
 //   - A KafkaTopic without a status gets a status that reports the missing Kafka.
 //
-// Before either write, the handler asks the API server whether the Kafka is really gone, because an existing Kafka also has no
-// loop if another operator manages its topics.
+// Before either write, the handler asks the API server whether the Kafka is really gone. A missing loop does not prove that: the
+// Kafka may exist, and have its topics managed by another operator.
 type missingKafkaHandler struct {
 	controller *Controller
 	queue      *batch.Queue[key]
@@ -44,16 +44,18 @@ func newMissingKafkaHandler(c *Controller) *missingKafkaHandler {
 	}
 }
 
-// enqueueIfStuck queues a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet. It skips a
-// KafkaTopic that belongs to a loop (unassigned is false), has no cluster label, or does not match the label selector. It
-// queues nothing if the controller does not watch Kafka resources.
-func (d *missingKafkaHandler) enqueueIfStuck(t *apiv1.KafkaTopic, unassigned bool) {
+// enqueueIfStuck queues a KafkaTopic if Sluice's finalizer holds up its deletion, or if it has no status yet. All of these must
+// hold as well:
+//   - inNoLoop is true, which means that no reconcile loop handles the KafkaTopic.
+//   - The controller watches Kafka resources, which the boolean option Kafkas enables.
+//   - The KafkaTopic has the label strimzi.io/cluster, and matches the label selector.
+func (d *missingKafkaHandler) enqueueIfStuck(t *apiv1.KafkaTopic, inNoLoop bool) {
 	k := client.ObjectKeyFromObject(t)
 	// Strimzi's topic operator uses a finalizer with the same name, so check also that it was Sluice that added the finalizer.
 	blockedByFinalizer := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) &&
 		topicplan.FinalizerAddedBySluice(t)
 	lacksStatus := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
-	if !unassigned || !d.controller.opts.Kafkas || !blockedByFinalizer && !lacksStatus ||
+	if !inNoLoop || !d.controller.opts.Kafkas || !blockedByFinalizer && !lacksStatus ||
 		t.Labels[apiv1.LabelCluster] == "" || !d.controller.opts.Selector.Matches(labels.Set(t.Labels)) {
 		d.forget(k)
 		return
@@ -92,22 +94,23 @@ func (d *missingKafkaHandler) run(ctx context.Context) {
 
 // handleBatch handles a batch of KafkaTopics. It asks the API server only once whether each Kafka exists.
 func (d *missingKafkaHandler) handleBatch(ctx context.Context, keys []key) {
-	// The helper handles "orphans": topics that stay in Kafka although their KafkaTopics are deleted. Its method Release removes
-	// Sluice's finalizer without deleting the topic.
-	helper := d.controller.reconcileConfig.NewOrphans()
+	// NewOrphans returns the object that does the API calls for this batch: it checks whether a Kafka is gone, and writes the
+	// status that says so. Its method Release removes Sluice's finalizer without deleting the topic, which stays in Kafka as an
+	// orphan.
+	orphanHandler := d.controller.reconcileConfig.NewOrphans()
 	byKafka := d.groupByKafka(keys)
 	for _, kafka := range slices.SortedFunc(maps.Keys(byKafka), index.CompareKeys) {
 		// goneMessage is empty if the Kafka exists or could not be read.
-		goneMessage, err := helper.KafkaGone(ctx, kafka)
+		goneMessage, err := orphanHandler.KafkaGone(ctx, kafka)
 		if err != nil && ctx.Err() == nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to check whether a Kafka exists: its KafkaTopics will be tried again")
 		}
 		for _, t := range byKafka[kafka] {
 			var done bool
 			if t.DeletionTimestamp != nil {
-				done = goneMessage != "" && helper.Release(ctx, t, kafka, goneMessage)
+				done = goneMessage != "" && orphanHandler.Release(ctx, t, kafka, goneMessage)
 			} else {
-				done = err == nil && (goneMessage == "" || helper.ReportMissingKafka(ctx, t, goneMessage))
+				done = err == nil && (goneMessage == "" || orphanHandler.ReportMissingKafka(ctx, t, goneMessage))
 			}
 			if done {
 				d.markHandled(t)

@@ -48,8 +48,8 @@ const NoEngineExternal = connection.NoEngineExternal
 const NoEngineTopicOnly = connection.NoEngineTopicOnly
 
 // Cordons returns a function that reads which brokers of a Kafka must get no new replicas. The result maps the ID of each such
-// broker to the reason. Like the function from [connection.MoveLimits], the returned function fails if no replicas can be moved
-// in that Kafka.
+// broker to a moves.Closure, the enum of reasons why a broker is closed to new replicas, such as a cordon. Like the function
+// from [connection.MoveLimits], the returned function fails if no replicas can be moved in that Kafka.
 //
 // Deprecated: use [connection.MoveLimits].
 func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]moves.Closure, error) {

@@ -96,7 +96,8 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 		return ctrl.Result{}, err
 	}
 	var result ctrl.Result
-	// The Kafka asks both Sluice and Strimzi to manage its topics, so check regularly whether Strimzi has started to run it.
+	// TopicsHandedOver is true if the Kafka is annotated for Sluice to manage its topics. If the Kafka also asks for Strimzi's
+	// topic operator, check regularly whether Strimzi has started to run the cluster.
 	if kafka.TopicsHandedOver() && wantsStrimziTopicOperator(kafka) {
 		result.RequeueAfter = podSetPollInterval
 	}
@@ -112,15 +113,17 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 // topic operator may manage the topics. The result is nil in the cases where StrimziPodSets make no difference:
 //
 //   - The Kafka does not exist, or does not ask for Strimzi's topic operator.
-//   - The Kafka is not annotated for Sluice to manage its topics (TopicsHandedOver), and has no reconcile loop.
-//   - The Kafka is annotated for Sluice to run it (HandedOver), and already has pods that Sluice created. Strimzi cannot take
-//     over those pods, so it never deploys its topic operator.
+//   - Sluice has nothing to do with the Kafka's topics: no annotation asks Sluice to manage them, and they have no reconcile
+//     loop.
+//   - The Kafka is annotated for Sluice to run it, and already has pods that Sluice created. Strimzi cannot take over those
+//     pods, so it never deploys its topic operator.
 func (r *kafkaWatcher) strimziPodSetNames(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
 	if kafka == nil || !wantsStrimziTopicOperator(kafka) || !kafka.TopicsHandedOver() && r.controller.activeLoop(k.String()) == nil {
 		return nil, nil
 	}
 	uncachedReader := r.controller.reconcileConfig.Live
 	sets, err := podsets.Of(ctx, r.mapper, uncachedReader, k)
+	// HandedOver is true if the Kafka is annotated for Sluice, instead of Strimzi, to run the whole cluster.
 	if err != nil || len(sets) == 0 || !kafka.HandedOver() {
 		return sets, err
 	}

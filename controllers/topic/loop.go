@@ -174,7 +174,7 @@ func (l *loop) reconcileBatches(acceptCtx, workCtx context.Context, heartbeat *b
 	}
 	window := batch.Window{MaxSize: l.controller.opts.MaxBatchSize, Linger: l.controller.opts.MaxBatchLinger}
 	for {
-		heartbeat.Wait() // an idle worker does not count as stuck
+		heartbeat.Wait() // does not block: it marks the worker as idle, so that the health check does not count it as stuck
 		b, err := l.queue.Next(acceptCtx, window)
 		if err != nil {
 			return // stopped
@@ -225,8 +225,8 @@ func (l *loop) Connected() {
 	l.engineRunner.wake() // an earlier operator process may have left reassignments unfinished
 }
 
-// OutageReported implements connection.Owner. For each KafkaTopic that is already gone, it reports that the outage keeps the
-// topic from being deleted.
+// OutageReported implements connection.Owner. Without finalizers, a KafkaTopic resource disappears from Kubernetes before its
+// topic is deleted from Kafka. For each topic that still awaits this deletion, OutageReported reports that the outage delays it.
 func (l *loop) OutageReported(ctx context.Context, message string) {
 	for _, t := range l.index.Deleted() {
 		l.controller.reconcileConfig.ReportNotDeleted(ctx, t, l.id(), message)

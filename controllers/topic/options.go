@@ -22,10 +22,11 @@ type Options struct {
 	// Clusters are the Kafka clusters whose topics are always managed, such as the entries of the Helm chart's
 	// externalClusters.
 	Clusters []connection.Cluster
-	// Kafkas enables managing the topics of Kafka resources, for as long as their annotations ask Sluice to do so.
+	// Kafkas is a switch: if it is true, the controller also watches Kafka resources, and manages the topics of each Kafka whose
+	// annotations ask Sluice to do so.
 	Kafkas bool
-	// RunsClusters is set if this process also runs the brokers of Kafka clusters. It may then read the client certificates
-	// with which the operator authenticates to those brokers.
+	// RunsClusters is set if this operator also deploys Kafka clusters. The operator may then read the client certificates with
+	// which it authenticates to the brokers of those clusters.
 	RunsClusters bool
 	// MaxBatchSize is the largest number of topics in a batch.
 	MaxBatchSize int
@@ -55,7 +56,8 @@ type Options struct {
 	// TopicOnly is set for the standalone topic operator, which runs only this controller and may read and write only
 	// KafkaTopics. It logs Events instead of creating them, and is ready only while its reconcile loops run.
 	TopicOnly bool
-	// Namespaced is set if the process may not read Namespaces.
+	// Namespaced is set if the operator is restricted to certain namespaces. It then has no cluster-wide permissions, so the
+	// controller does not read Namespace objects.
 	Namespaced bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Topic

@@ -130,9 +130,10 @@ func (c *Controller) stopManagingCluster(id string, dropFinalizers bool) (found 
 			l.reconciler.Release(t) // queues the removal of the finalizer
 		} else {
 			l.reconciler.Forget(k) // drops the KafkaTopic from the loop, and leaves its finalizer
-			// If the Kafka was deleted, the finalizer must not keep the KafkaTopic from being deleted.
-			const unassigned = true
-			c.missingKafkaHandler.enqueueIfStuck(t, unassigned)
+			// If the Kafka was deleted, the finalizer must not keep the KafkaTopic from being deleted. The handler
+			// removes it only from a KafkaTopic that no loop handles, which is the case after Forget.
+			const inNoLoop = true
+			c.missingKafkaHandler.enqueueIfStuck(t, inNoLoop)
 		}
 	}
 	// The loop keeps running until it has removed the finalizers of the KafkaTopics that are still in its index.
@@ -172,6 +173,7 @@ func (c *Controller) allLoops() []*loop {
 // recordClusterChange handles a KafkaTopic whose label strimzi.io/cluster now names another Kafka cluster. Its topic stays in
 // the old cluster, and the resource manages no topic in the new cluster yet.
 func (c *Controller) recordClusterChange(t *apiv1.KafkaTopic, from, to *loop) {
+	// SetMoved records that the KafkaTopic's status describes a topic in another cluster, and must not be trusted in this one.
 	to.index.SetMoved(t)
 	c.recorder.Eventf(t, nil, corev1.EventTypeNormal, "ClusterChanged", "Reconcile",
 		"The topic %s stays as it is in the Kafka cluster %s, and is reconciled in %s from now on",

@@ -67,9 +67,9 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	c.missingKafkaHandler.forget(k)
 	delete(c.unassigned, k)
 	if !targetLoop.index.Has(k) && hasKafkaNotFoundCondition(t) {
-		// The status says that the label strimzi.io/cluster named a Kafka that did not exist. Before that, the label may have named
-		// yet another cluster: for example "east", then the typo "wset", and now "west". The status would then still describe the
-		// topic in "east". SetMoved keeps such a status from counting as proof that the KafkaTopic manages a topic in this cluster.
+		// SetMoved tells the loop not to take the status as proof that the KafkaTopic manages a topic in this cluster. The
+		// KafkaTopic has moved here from a Kafka that did not exist, so any topic in its status may be in another cluster, which
+		// the label strimzi.io/cluster named before that.
 		targetLoop.index.SetMoved(t)
 	}
 	targetLoop.reconciler.Observe(t, initial)

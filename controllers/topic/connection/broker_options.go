@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
-// ReviewInterval is how often Sluice checks the broker config auto.create.topics.enable; in this file, a "review" is that one
-// check. The config has to be polled, because it can change when a broker restarts, and nothing notifies Sluice of that.
+// ReviewInterval is how often Sluice reads the broker config auto.create.topics.enable. The config has to be polled, because it
+// can change when a broker restarts, and nothing notifies Sluice of that.
 const ReviewInterval = 10 * time.Minute
 
 // autoCreateTopicsConfig makes Kafka create the topics that clients request.
@@ -26,9 +26,9 @@ type configWarning struct {
 	reason, message string
 }
 
-// ReviewBrokerOptions checks a single broker config ("option"): it warns if the brokers have auto.create.topics.enable=true,
-// which lets clients create topics independently of KafkaTopics. It reads the config as soon as Kafka answers, and then
-// regularly until ctx ends. It does nothing if the check is disabled for the cluster (SkipReview).
+// ReviewBrokerOptions polls one broker config, auto.create.topics.enable, until ctx ends. It warns if the config is true,
+// because clients can then create topics independently of KafkaTopics. It reads the config as soon as Kafka answers, and then
+// every ReviewInterval. If Cluster.SkipReview disables this check, it returns at once.
 func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
 		return

@@ -33,9 +33,9 @@ type Cluster struct {
 	// ListenerNamed is set if the Kafka resource names a listener in the annotation sluice.dev/topics-listener. Only such a
 	// listener may receive a password over an unencrypted connection.
 	ListenerNamed bool
-	// OwnCertificate is set if the operator authenticates with the operator's own client certificate, provided that the brokers
-	// accept it. It is set if Sluice runs the Kafka (sluice.dev/managed), and the Kafka has neither of the annotations
-	// sluice.dev/topics-listener and sluice.dev/topics-credentials.
+	// OwnCertificate is set if Sluice runs the Kafka (sluice.dev/managed), and the Kafka has neither of the annotations
+	// sluice.dev/topics-listener and sluice.dev/topics-credentials. It allows the operator to authenticate with the operator's
+	// own client certificate. Whether the brokers accept that certificate is checked later, when connecting.
 	OwnCertificate bool
 	// Security has the settings that are known without reading Secrets. The contents of the Secrets are added before dialing.
 	Security security.Config
@@ -46,9 +46,9 @@ type Cluster struct {
 	// Login, if set, is a function that loads the current TLS and SASL settings on each call. It is used instead of Security,
 	// CA and Credentials. Its errors contain no secrets.
 	Login func(ctx context.Context) (security.Config, error)
-	// NoEngine is the message to show if the cluster has no Engine, the component that changes replication factors. It tells the
-	// user why Sluice cannot change them and how to enable that; NoEngineExternal is an example. An empty NoEngine selects a
-	// general message, and does not mean that there is an Engine: only Clients.Engine says that.
+	// NoEngine is a message that tells the user why Sluice cannot change replication factors in this cluster, and how to enable
+	// that; NoEngineExternal is an example. It is shown only if Clients.Engine, the component that changes replication factors,
+	// is nil. The default is a general message.
 	NoEngine string
 	// Alterable lists the topic configs that may be altered in this cluster. If it is nil, the operator-wide list applies.
 	Alterable *topicplan.Alterable

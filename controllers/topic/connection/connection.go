@@ -25,8 +25,8 @@ type Pool struct {
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
-	// RunsClusters is set if this process also runs the brokers of Kafka clusters. It may then read the client certificates
-	// with which the operator authenticates to those brokers.
+	// RunsClusters is set if this operator also deploys Kafka clusters. The operator may then read the client certificates with
+	// which it authenticates to the brokers of those clusters.
 	RunsClusters bool
 	// UnreachableAfter is how long a cluster must be unreachable before the outage is reported.
 	UnreachableAfter time.Duration
@@ -34,8 +34,8 @@ type Pool struct {
 	clusterIDs clusterIDRegistry
 }
 
-// Owner is the user of a Connection: the reconcile loop for the cluster's topics. It is notified when the state of the
-// connection changes.
+// Owner is the component that holds a Connection: the reconcile loop for the cluster's topics. The Owner is notified when the
+// state of the connection changes.
 type Owner interface {
 	// Connected is called after a new connection was made.
 	Connected()

@@ -14,7 +14,9 @@ import (
 // certificate at a separate address, whatever the Kafka's listeners require, so resolveAddress returns that address. Whether
 // the brokers use TLS is read from their pods.
 func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
-	cluster, blocker := c.Cluster()
+	// listenerProblem is what prevents connecting through the Kafka's listeners, or nil. It is Temporary if the Kafka's status
+	// has no address yet, and a temporary problem is reported in preference to an error from reading the pods.
+	cluster, listenerProblem := c.Cluster()
 	// OwnCertificate means that the operator may use the operator's client certificate for this cluster. c.pool is the pool of all
 	// Kafka connections, and its field Live reads from the API server without a cache.
 	if cluster.OwnCertificate && c.pool.RunsClusters {
@@ -28,17 +30,14 @@ func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
 		case err != nil && c.Connected():
 			// The pods cannot be read, or none exists at the moment. The existing connection keeps its settings.
 			return c.connectedWith, nil
-		case err != nil && (blocker == nil || !blocker.Temporary):
-			// It is unknown whether the brokers use TLS, for example because a new cluster has no pods yet. blocker is the problem with
-			// the Kafka's listeners, if there is one:
-			//   - Without a blocker, err is the only problem.
-			//   - A permanent blocker, such as a missing listener, is not reported yet, because brokers with TLS need no listener.
-			//   - A temporary blocker means that the Kafka's status has no address yet. It skips this case, and is returned below.
+		case err != nil && (listenerProblem == nil || !listenerProblem.Temporary):
+			// It is unknown whether the brokers use TLS, for example because a new cluster has no pods yet. Return err even if
+			// there is a permanent listenerProblem, such as a missing listener, because brokers with TLS need no listener.
 			return cluster, err
 		}
 	}
-	if blocker != nil {
-		return cluster, blocker
+	if listenerProblem != nil {
+		return cluster, listenerProblem
 	}
 	return cluster, nil
 }

@@ -33,7 +33,7 @@ func (c *Connection) Maintain(ctx context.Context, stop <-chan struct{}, afterAt
 		} else {
 			pause = batch.Backoff(failures)
 			if errors.Is(err, brokerhosts.ErrNoPod) {
-				pause = min(pause, PodInterval)
+				pause = min(pause, PodInterval) // limit the backoff, to connect soon after the first broker pod appears
 			}
 			failures++
 		}
@@ -80,6 +80,7 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// c.Connected reports whether the connection already has clients.
 	wasConnected, unchanged := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
 	if wasConnected && unchanged && !c.reachesAnotherCluster(ctx) {
 		c.reportedEvents.Forget(connectionBlocked) // any problem that was reported earlier is over
@@ -91,8 +92,10 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	}
 	c.connectedWith = cluster
 	c.reportedEvents.Forget(connectionBlocked)
-	c.Answered(ctx)     // records that Kafka has answered, which ends an outage
-	c.owner.Connected() // notifies the reconcile loop of the new connection
+	// The next two calls are notifications. The first records that Kafka has answered, which ends an outage. The second tells
+	// the reconcile loop, which owns the connection, that there are new clients.
+	c.Answered(ctx)
+	c.owner.Connected()
 	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers,
 		"clusterID", id, "reconnected", wasConnected)
 	if wasConnected && !unchanged {

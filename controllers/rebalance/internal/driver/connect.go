@@ -51,6 +51,8 @@ type Cluster struct {
 
 // ClusterOf returns the current cluster of a Kafka.
 func ClusterOf(kafka *apiv1.Kafka) Cluster {
+	// RebalanceOwner tells three setups apart: Sluice runs the brokers (SluiceRunsCluster), Strimzi runs them while Sluice moves
+	// their replicas, or Strimzi does both.
 	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID,
 		RunByStrimzi: moves.PolicyOf(kafka).RebalanceOwner() != moves.SluiceRunsCluster}
 }
@@ -91,6 +93,7 @@ func (e *Env) Connect(ctx context.Context, c Cluster) (Kafka, error) {
 // nodeAddresses returns the addresses of the nodes of a cluster that Sluice runs.
 func (e *Env) nodeAddresses(ctx context.Context, kafka Key) (brokers, controllers []string, err error) {
 	var pods corev1.PodList
+	// e.Live is a client that reads from the API server, without a cache.
 	err = e.Live.List(ctx, &pods, client.InNamespace(kafka.Namespace),
 		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka})
 	if err != nil {

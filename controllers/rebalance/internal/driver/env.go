@@ -94,13 +94,13 @@ func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.
 	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {
 		return policy, err
 	}
-	// A broker is closed if it must get no new replicas, because it is cordoned or being removed.
+	// Read which brokers must get no new replicas, because they are cordoned or being removed.
 	if err := movepolicy.ReadCordonsAndRemovals(ctx, e.Live, &policy); err != nil {
 		return policy, err
 	}
 	if policy.RebalanceOwner() == moves.SluiceRunsCluster {
-		// Cached pools suffice here: the cluster controller's ConfigMap, which is read live, says which brokers must get no
-		// new replicas.
+		// Cached pools suffice here: the cluster controller's ConfigMap, which is read without a cache, says which brokers
+		// must get no new replicas.
 		policy.Pools, err = movepolicy.NodePools(ctx, e.Cached, kafka)
 	}
 	return policy, err

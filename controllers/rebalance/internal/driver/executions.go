@@ -89,6 +89,8 @@ type PlanRequest struct {
 // Plan locks the cluster meanwhile. Otherwise the plan could mistake the replication throttles of another running rebalance
 // for the user's own, and restore them when it ends.
 func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanRequest) (*proposal.Proposal, error) {
+	// When several operations want the lock, their kinds decide which goes first. InMode returns a copy of the holder with the
+	// kind that fits the mode: a rebalance that only changes leaders is a kind of its own, because it copies no data.
 	if err := x.Lock(ClusterOf(request.Policy.Kafka), request.Holder.InMode(request.Mode)); err != nil {
 		return nil, err
 	}
@@ -122,13 +124,15 @@ func (x *Executions) BuiltinEngine(job Job, policy moves.Policy) moves.Engine {
 		if e.executor == nil {
 			e.executor = executor.New(e.Client, e.Plan, x.env.Clock)
 		}
-		// Some operations, such as a demotion and a rebalance, may hold the cluster's lock together. They take turns, so that
-		// neither overwrites a reassignment that the other has just started.
+		// Some operations, such as a demotion and a rebalance, may hold the cluster's lock together. BeginTurn takes a second,
+		// exclusive lock for this one iteration, so that neither operation overwrites a reassignment that the other has just
+		// started.
 		endTurn, err := x.env.Locks.BeginTurn(ctx, job.Cluster.ID)
 		if err != nil {
 			return none, err
 		}
 		defer endTurn()
+		// executor.Turn locks nothing. It runs one iteration: it observes the cluster and advances the plan.
 		progress, err := e.executor.Turn(ctx, settings)
 		e.LastCallFailed = err != nil
 		return progress, err
@@ -141,8 +145,9 @@ func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	if previous != nil && previous.cluster == job.Cluster {
 		return previous, x.refreshServers(ctx, previous)
 	}
-	// The priority of the lock depends on the mode, which is taken from the stored plan, because the request may have been
-	// edited since. The cluster is locked even if the plan cannot be loaded, because its reassignments may be in flight.
+	// The holder's priority for the lock depends on the rebalance mode, such as full or remove-brokers. The mode is taken from
+	// the stored plan, because the request may have been edited since. The cluster is locked even if the plan cannot be loaded,
+	// because the plan's reassignments may be in flight.
 	plan, loadErr := job.Load(ctx)
 	if loadErr == nil {
 		job.Holder = job.Holder.InMode(plan.Operation.Mode)

@@ -17,30 +17,31 @@ import (
 
 // leaderChange is a plan of leader changes that is being executed: for a demotion, for its reversal, or to balance traffic.
 type leaderChange struct {
-	// kind is moves.Demotion or moves.AutoLeaderBalancing.
+	// kind says what the change is for. moves.Mover is the enum of all kinds of operation that reassign partitions, and a leader
+	// change is either moves.Demotion or moves.AutoLeaderBalancing.
 	kind moves.Mover
 	plan *proposal.Proposal
 	// run executes the plan, and checks the result.
 	run *moves.Run
 	// messagePrefix begins all messages about the change. successSuffix is appended to the message that reports its success.
 	messagePrefix, successSuffix string
-	// demoted are the brokers that the annotation sluice.dev/demote listed when the plan was made.
-	demoted map[int32]bool
+	// brokersToDemote are the brokers that the annotation sluice.dev/demote listed when the plan was made.
+	brokersToDemote map[int32]bool
 	// waitsForReassignments is true if every partition that the plan skips is being reassigned, or will be soon. A leader that
 	// has not changed is then a reason to wait, not a failure.
 	waitsForReassignments bool
 }
 
-// lockHolder returns the identity under which a change of the kind m locks the cluster.
-func (l *reconciliation) lockHolder(m moves.Mover) moves.Holder {
-	return moves.Holder{Mover: m, Name: holderName(l.cluster().Name)}
+// lockHolder returns the identity under which a change of the given kind locks the cluster.
+func (l *reconciliation) lockHolder(kind moves.Mover) moves.Holder {
+	return moves.Holder{Mover: kind, Name: lockHolderName(l.cluster().Name)}
 }
 
 // beginChange makes c the current change. It sends nothing to Kafka: the next reconciliation does, after the status has been
 // written to the leaders ConfigMap.
 func (l *reconciliation) beginChange(c *leaderChange) {
 	c.run = moves.NewRun(c.kind, l.env.Clock)
-	c.demoted = l.demoted
+	c.brokersToDemote = l.brokersToDemote
 	l.inMemory.change = c
 	l.setStatus(c, leadership.ChangingLeaders, c.messagePrefix)
 }
@@ -83,7 +84,7 @@ func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, erro
 	return l.reportResult(c, result), nil
 }
 
-// reportResult reports the end of a change, and returns when to look again.
+// reportResult reports the end of a change, and returns when to reconcile the Kafka again.
 func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time.Duration {
 	if result.State == moves.Succeeded {
 		l.inMemory.reportedEvents.Forget(driver.ReasonLeadersNotChanged)
@@ -95,7 +96,7 @@ func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time
 	leftOut := slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps)
 	if result.State != moves.Failed && c.kind == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
 		l.setStatus(c, leadership.Waiting, c.messagePrefix+": "+describeWait(leftOut, result.Verdict))
-		return baseInterval // the next plan retries the partitions
+		return minPollInterval // the next plan retries the partitions
 	}
 	message := c.messagePrefix + ": " + cmp.Or(result.Progress.Note, result.Verdict.Why) + describeLeftOut(leftOut)
 	l.setStatus(c, leadership.Incomplete, message)
@@ -103,5 +104,5 @@ func (l *reconciliation) reportResult(c *leaderChange, result moves.Result) time
 	if result.State == moves.Failed {
 		return c.run.Postpone()
 	}
-	return baseInterval
+	return minPollInterval
 }

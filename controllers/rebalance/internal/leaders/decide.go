@@ -30,16 +30,17 @@ type kubernetesState struct {
 	policy moves.Policy
 	// record is the state that this reconciler has stored in the ConfigMap <kafka>-sluice-leaders.
 	record leadership.Record
-	// demoted are the brokers in the Kafka's annotation sluice.dev/demote.
-	demoted map[int32]bool
+	// brokersToDemote are the brokers in the Kafka's annotation sluice.dev/demote.
+	brokersToDemote map[int32]bool
 
 	// rebalances are the KafkaRebalances of the cluster, if Sluice runs it. offeredRebalance is the KafkaRebalance that this
 	// reconciler has created to propose a remedy for uneven traffic, or nil.
 	rebalances       []*apiv1.KafkaRebalance
 	offeredRebalance *apiv1.KafkaRebalance
-	// scaling is the stored state of replica moves in a cluster that Strimzi runs. scalingErr is set if it could not be read.
-	scaling    strimziscaling.Record
-	scalingErr error
+	// strimziState is the stored state of replica moves in a cluster that Strimzi runs. strimziStateErr is set if that state
+	// could not be read.
+	strimziState    strimziscaling.Record
+	strimziStateErr error
 }
 
 // hasDemotions reports whether brokers have to be demoted or promoted.
@@ -68,16 +69,16 @@ func (s *kubernetesState) describeMisconfiguration() string {
 // It finds other rebalances by their stored state instead of by the cluster's lock, because after a restart of the operator
 // they may not have taken the lock again yet.
 func (s *kubernetesState) whyBalanceWaits() string {
-	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.scaling.KnownBrokers count as
-	// new. InUnreconciledPools are the brokers in a node pool whose latest change Strimzi has not processed yet.
-	brokerChanges := s.policy.StrimziScaling(s.scaling.KnownBrokers)
+	// brokerChanges lists the brokers that Strimzi is adding or removing. Brokers that are not in s.strimziState.KnownBrokers
+	// count as new. InUnreconciledPools are the brokers in a node pool whose latest change Strimzi has not processed yet.
+	brokerChanges := s.policy.StrimziScaling(s.strimziState.KnownBrokers)
 	switch runningIndex := slices.IndexFunc(s.rebalances, isMoving); {
-	case s.scalingErr != nil:
+	case s.strimziStateErr != nil:
 		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s",
-			records.StrimziStateConfigMap(s.kafka).Key, driver.ShortErrorText(s.scalingErr))
+			records.StrimziStateConfigMap(s.kafka).Key, driver.ShortErrorText(s.strimziStateErr))
 	case runningIndex >= 0:
 		return kafkarebalance.LockHolder(s.rebalances[runningIndex]).Name + " is running"
-	case s.scaling.Running() || s.isRequestApproved():
+	case s.strimziState.Running() || s.isRequestApproved():
 		return strimziscaling.HolderName(driver.ClusterOf(s.kafka).Name) + " is running"
 	case !brokerChanges.Settled() || len(brokerChanges.InUnreconciledPools) > 0:
 		return "brokers are being added, changed or removed"
@@ -85,7 +86,7 @@ func (s *kubernetesState) whyBalanceWaits() string {
 		return "the Kafka is not ready, or a change of it is being rolled out"
 	// A user's request awaits approval. s.record.OfferedRequest() is the request that this reconciler has made itself, which does not
 	// count.
-	case s.scaling.Request.Text != s.record.OfferedRequest() && awaitsApproval(s.scaling.Request.State) &&
+	case s.strimziState.Request.Text != s.record.OfferedRequest() && awaitsApproval(s.strimziState.Request.State) &&
 		s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
 		return "changing leaders would invalidate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
 	}
@@ -100,12 +101,12 @@ func (s *kubernetesState) whyBalanceWaits() string {
 // offerMayBeRunning reports whether the rebalance that this reconciler has offered may have been approved and not have ended
 // yet. It must not be withdrawn then.
 func (s *kubernetesState) offerMayBeRunning() bool {
-	return s.scalingErr != nil || s.offeredRebalance != nil && isMoving(s.offeredRebalance) ||
-		s.scaling.Request.Text == s.record.OfferedRequest() && s.isRequestApproved()
+	return s.strimziStateErr != nil || s.offeredRebalance != nil && isMoving(s.offeredRebalance) ||
+		s.strimziState.Request.Text == s.record.OfferedRequest() && s.isRequestApproved()
 }
 
 func (s *kubernetesState) isRequestApproved() bool {
-	return s.scaling.Request.ShouldStart(s.scaling.PlanLocation, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
+	return s.strimziState.Request.ShouldStart(s.strimziState.PlanLocation, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
 }
 
 func isMoving(r *apiv1.KafkaRebalance) bool {
@@ -124,7 +125,7 @@ func (s *kubernetesState) whyChangeStops(c *leaderChange, interruptedBy string) 
 	switch {
 	case interruptedBy != "":
 		return interruptedBy + " goes first"
-	case !maps.Equal(c.demoted, s.demoted), isBalancing && !s.kafka.KeepsBalanced():
+	case !maps.Equal(c.brokersToDemote, s.brokersToDemote), isBalancing && !s.kafka.KeepsBalanced():
 		return "the annotations have changed"
 	case isBalancing:
 		return cmp.Or(s.whyChangesAreBlocked(), s.whyBalanceWaits())
@@ -138,8 +139,10 @@ func (s *kubernetesState) whyChangeStops(c *leaderChange, interruptedBy string) 
 //   - It is being reassigned.
 //   - It has a replica on a broker that a scale-down is emptying. That broker is cordoned, so Kafka refuses to reorder the
 //     partition's replicas until the replica has been moved.
-func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, closedBrokers moves.ClosedBrokers) bool {
-	isDraining := func(id int32) bool { return closedBrokers[id] == moves.Draining }
+//
+// noNewReplicas maps each broker that must get no new replicas to the reason, such as moves.Draining for a scale-down.
+func waitsForReassignments(p *proposal.Proposal, snapshot *proposal.Snapshot, noNewReplicas moves.ClosedBrokers) bool {
+	isDraining := func(id int32) bool { return noNewReplicas[id] == moves.Draining }
 	moving := map[observed.TopicPartition]bool{}
 	for i := range snapshot.Partitions {
 		if partition := &snapshot.Partitions[i]; partition.Reassigning() || slices.ContainsFunc(partition.Replicas, isDraining) {

@@ -22,11 +22,11 @@ import (
 // Normally it begins a change of leaders. If the plan has nothing to change, it asks Kafka whether the brokers are already
 // demoted or promoted, and puts the answer into l.record, the state in the leaders ConfigMap.
 func (l *reconciliation) demote(ctx context.Context, snapshot *proposal.Snapshot) error {
-	// l.demoted has the brokers that the annotation lists. l.record.Demoted has the brokers that were demoted earlier and have
-	// not got their leaders back. l.record.Demotion is the status that the user sees.
-	decision := leadership.DecideDemotion(snapshot, slices.Collect(maps.Keys(l.demoted)), l.record.Demoted)
+	// Compare the brokers that the annotation lists with l.record.Demoted, the brokers that were demoted earlier and have not
+	// got their leaders back.
+	decision := leadership.DecideDemotion(snapshot, slices.Collect(maps.Keys(l.brokersToDemote)), l.record.Demoted)
 	l.record.Demoted = decision.BrokersToRemember
-	l.record.Demotion = leadership.Status{}
+	l.record.Demotion = leadership.Status{} // clears the state and message that the user sees
 	var failures, waits []string
 	for _, op := range []placement.Operation{
 		{Mode: placement.DemoteBrokers, Brokers: decision.Demote},
@@ -77,14 +77,14 @@ func (l *reconciliation) planChange(snapshot *proposal.Snapshot, op placement.Op
 	if err != nil {
 		return nil, err
 	}
-	closedBrokers, _ := l.policy.BrokersClosedToReplicas() // an error here would already have made taking the snapshot fail
+	noNewReplicas, _ := l.policy.BrokersClosedToReplicas() // an error here would already have made taking the snapshot fail
 	prefix := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
 		prefix = "Giving leaders back to "
 	}
 	return &leaderChange{
 		kind: moves.Demotion, plan: plan, messagePrefix: prefix + words.Brokers(op.Brokers, words.DefaultListLimit),
-		waitsForReassignments: waitsForReassignments(plan, snapshot, closedBrokers),
+		waitsForReassignments: waitsForReassignments(plan, snapshot, noNewReplicas),
 	}, nil
 }
 

@@ -52,18 +52,18 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 }
 
 // readPolicyAndOtherRebalances reads the resources that say whether leaders may change, and the stored state of the cluster's
-// other rebalances. If Sluice runs the cluster, these are its KafkaRebalances. If Strimzi runs it, their state is in a
-// ConfigMap.
+// other rebalances. If Sluice runs the cluster, it reads the KafkaRebalances into l.rebalances. If Strimzi runs the cluster, it
+// reads the ConfigMap with the state of those rebalances into l.strimziState.
 func (l *reconciliation) readPolicyAndOtherRebalances(ctx context.Context) (err error) {
 	if l.policy, err = l.env.ReadPolicy(ctx, l.kafka); err != nil {
 		return err
 	}
-	l.demoted, _ = l.policy.Demoted() // an invalid annotation blocks all changes anyway
+	l.brokersToDemote, _ = l.policy.Demoted() // an invalid annotation blocks all changes anyway
 	if l.policy.RebalanceOwner() != moves.SluiceRunsCluster {
 		var data map[string]string
-		data, _, l.scalingErr = l.store.Read(ctx, records.StrimziStateConfigMap(l.kafka))
-		if l.scalingErr == nil {
-			l.scaling, l.scalingErr = strimziscaling.ParseRecord(data)
+		data, _, l.strimziStateErr = l.store.Read(ctx, records.StrimziStateConfigMap(l.kafka))
+		if l.strimziStateErr == nil {
+			l.strimziState, l.strimziStateErr = strimziscaling.ParseRecord(data)
 		}
 		return nil
 	}

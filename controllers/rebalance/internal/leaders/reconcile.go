@@ -26,9 +26,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// A cluster is observed every baseInterval, plus intervalPerPartition for each of its partitions.
+// A cluster is observed every minPollInterval, plus intervalPerPartition for each of its partitions.
 const (
-	baseInterval         = 20 * time.Second
+	minPollInterval      = 20 * time.Second
 	intervalPerPartition = time.Millisecond
 )
 
@@ -67,7 +67,9 @@ func New(env *driver.Env, measurements *sampler.Measurements, minImbalanceDurati
 // Close releases all clients and locks, after the workers have stopped.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
-func holderName(k driver.Key) string {
+// lockHolderName returns the name under which this reconciler holds the lock on the cluster of the Kafka k. The name is a
+// phrase, because it appears in the messages of operations that wait for the lock.
+func lockHolderName(k driver.Key) string {
 	return "the automatic leader balancing of Kafka " + k.String()
 }
 
@@ -75,7 +77,7 @@ func holderName(k driver.Key) string {
 func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
 	l, err := r.gather(ctx, k)
 	if l == nil {
-		r.executions.End(holderName(k))
+		r.executions.End(lockHolderName(k))
 		if err == nil {
 			r.inMemoryStates.Forget(k)
 		}
@@ -86,7 +88,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		l.inMemory.change = nil
 	}
 	if l.inMemory.change == nil {
-		r.executions.End(holderName(k))
+		r.executions.End(lockHolderName(k))
 	}
 	if apierrors.IsConflict(err) {
 		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
@@ -110,7 +112,7 @@ func (l *reconciliation) reconcileAndWriteStatus(ctx context.Context) (time.Dura
 		l.dropChangeAndWait(driver.ShortErrorText(err))
 	}
 	if errors.Is(err, driver.ErrNoBrokerRunning) {
-		return baseInterval, l.writeRecord(ctx)
+		return minPollInterval, l.writeRecord(ctx)
 	}
 	return requeueAfter, errors.Join(err, l.writeRecord(ctx))
 }
@@ -131,7 +133,7 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 	if why := l.whyChangesAreBlocked(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
 		l.inMemory.imbalances.Reset()
 		l.dropChangeAndWait(why)
-		return baseInterval, nil
+		return minPollInterval, nil
 	}
 	snapshot, err := l.env.Observe(ctx, l.policy, placement.BalanceLeaders)
 	if err != nil {
@@ -144,7 +146,7 @@ func (l *reconciliation) continueOrBeginChange(ctx context.Context) (time.Durati
 	if l.inMemory.change != nil {
 		return driver.Immediately, err
 	}
-	return baseInterval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
+	return minPollInterval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
 }
 
 // dropChangeAndWait drops the running change, and records why both demotions and balancing wait. It does not reset how long an
@@ -155,9 +157,11 @@ func (l *reconciliation) dropChangeAndWait(why string) {
 	l.record.Demotion = l.record.Balance
 }
 
-// writeRecord writes the state to the ConfigMap. It deletes the ConfigMap instead if there is nothing left to remember: the
-// annotations ask for nothing, no demoted broker has to get its leaders back, and no full rebalance that this reconciler has
-// proposed to the user is left.
+// writeRecord writes the state to the ConfigMap. It deletes the ConfigMap instead, unless one of these has to be remembered:
+//   - The annotations ask for a demotion or for balanced leaders.
+//   - A demoted broker still has to get its leaders back.
+//   - A full rebalance is on offer. This reconciler offers one for the user to approve when changing leaders cannot even out the
+//     traffic, and stores the time in OfferedAt.
 func (l *reconciliation) writeRecord(ctx context.Context) error {
 	if !l.kafka.KeepsBalanced() {
 		l.record.Balance = leadership.Status{}
@@ -165,8 +169,8 @@ func (l *reconciliation) writeRecord(ctx context.Context) error {
 	if !l.hasDemotions() {
 		l.record.Demotion = leadership.Status{}
 	}
-	hasProposedRebalance := !l.record.OfferedAt.IsZero()
-	if l.kafka.KeepsBalanced() || l.hasDemotions() || hasProposedRebalance {
+	hasOfferedRebalance := !l.record.OfferedAt.IsZero()
+	if l.kafka.KeepsBalanced() || l.hasDemotions() || hasOfferedRebalance {
 		return l.store.Write(ctx, records.LeadersConfigMap(l.kafka), func(before map[string]string) map[string]string {
 			l.record.UpdateStateTimestamps(before, l.env.Clock.Now())
 			return l.record.Data(before)

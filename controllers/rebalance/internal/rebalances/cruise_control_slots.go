@@ -44,7 +44,7 @@ func (r *reconciliation) callsCruiseControl() bool {
 	case kafkarebalance.Propose:
 		return r.CruiseControl.URL != ""
 	case kafkarebalance.Move, kafkarebalance.StopMoves:
-		return r.storedSession().CruiseControl.URL != ""
+		return r.parseSessionID().CruiseControl.URL != ""
 	}
 	return false
 }

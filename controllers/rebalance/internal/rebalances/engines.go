@@ -62,7 +62,8 @@ func (b builtinEngine) makeProposal(ctx context.Context) (none kafkarebalance.Of
 			return none, err
 		}
 	}
-	p, err := b.executions.Plan(ctx, b.inMemory.tracker, request)
+	// The runner takes the rebalance through planning, moving and verifying, and counts its plans and failures.
+	p, err := b.executions.Plan(ctx, b.inMemory.runner, request)
 	if err != nil {
 		return none, err
 	}
@@ -74,7 +75,7 @@ func (b builtinEngine) makeProposal(ctx context.Context) (none kafkarebalance.Of
 }
 
 func (b builtinEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
-	return b.inMemory.tracker.Move(ctx, b.executions.BuiltinEngine(b.job(), b.policy), settings)
+	return b.inMemory.runner.Move(ctx, b.executions.BuiltinEngine(b.job(), b.policy), settings)
 }
 
 type cruiseControlEngine struct {
@@ -157,7 +158,7 @@ func (c cruiseControlEngine) dryRun(ctx context.Context, kafka driver.Kafka, ord
 
 func (c cruiseControlEngine) move(ctx context.Context, settings executor.Settings) moves.Result {
 	// moves.Engine only wraps the function that Move calls once to advance the execution.
-	return c.inMemory.tracker.Move(ctx, moves.Engine{RunIteration: c.advanceTask, IsCruiseControl: true}, settings)
+	return c.inMemory.runner.Move(ctx, moves.Engine{RunIteration: c.advanceTask, IsCruiseControl: true}, settings)
 }
 
 // advanceTask starts, polls or stops the task in which Cruise Control executes the proposal.
@@ -173,14 +174,17 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 		return none, err
 	}
 	if e.CruiseControl == nil {
-		// MayHaveStartedTask means that Cruise Control may already have moved replicas, as before a restart of the operator. That is
-		// possible if the finalizer was already there, because it is added before the first move, and is assumed for a stop.
+		// MayHaveStartedTask means that Cruise Control may already have moved replicas, as before a restart of the operator. It
+		// is set in two cases:
+		//   - The KafkaRebalance already had the finalizer, which is added before the first move.
+		//   - The rebalance is being stopped. Sluice then assumes that there is a task to stop.
 		e.CruiseControl = &ccexecutor.Execution{
 			CruiseControl: c.client, Kafka: e.Client, Clock: c.env.Clock,
 			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), OriginalRates: e.Plan.Throttles.Rates,
 			MayHaveStartedTask: c.hadFinalizer || settings.Stop,
 		}
 	}
+	// Turn runs one iteration: it polls the task, and starts or stops the task if needed.
 	progress, err := e.CruiseControl.Turn(ctx, ccexecutor.RebalanceSpec{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})
 	e.LastCallFailed = err != nil
 	return progress, err

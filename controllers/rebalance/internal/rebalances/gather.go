@@ -23,9 +23,9 @@ type gatheredInput struct {
 	hadFinalizer bool
 }
 
-// storedSession parses status.sessionId, which says where the current proposal is stored, and for which request and engine it
+// parseSessionID parses status.sessionId, which says where the current proposal is stored, and for which request and engine it
 // was made.
-func (s *gatheredInput) storedSession() kafkarebalance.Session {
+func (s *gatheredInput) parseSessionID() kafkarebalance.Session {
 	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
 }
 
@@ -37,8 +37,9 @@ func (s *gatheredInput) configMaps() records.ConfigMapRef {
 	return records.ProgressConfigMap(s.Rebalance)
 }
 
-// cluster returns the cluster to connect to. The connection always uses the internal listeners of Sluice's own pods, even if
-// the Kafka has just been handed back to Strimzi, because the rebalance that Sluice began there still has to be stopped.
+// cluster returns the cluster to connect to. The connection always uses the internal listeners of the Kafka pods that Sluice
+// created. That holds even if the Kafka has just been handed back to Strimzi, because the rebalance that Sluice began there
+// still has to be stopped.
 func (s *gatheredInput) cluster() driver.Cluster {
 	c := driver.ClusterOf(s.policy.Kafka)
 	c.RunByStrimzi = false

@@ -14,14 +14,15 @@ import (
 // inMemoryState is what is remembered of a KafkaRebalance between reconciliations. After a restart of the operator it is
 // empty: some Events are then repeated, and timeouts and retry limits count from zero again.
 type inMemoryState struct {
-	// tracker follows the rebalance from its first plan to the check of its result, and counts its plans and failures.
-	tracker *moves.Run
+	// runner plans the rebalance, executes the plan and verifies the result, one call at a time. A moves.Run is the state
+	// machine for these phases, and counts the plans and failures of one rebalance.
+	runner *moves.Run
 	// lastVerb is what the previous reconciliation decided to do, such as Propose or Move.
 	lastVerb        kafkarebalance.Verb
 	statusWrittenAt time.Time
 	// cordonWait tracks the wait for the log directories that the rebalance empties to be cordoned.
 	cordonWait cordonWait
-	// trafficWait records since when planning has been waiting for a measurement of the brokers' traffic.
+	// trafficWait holds the time since which planning has been waiting for a measurement of the brokers' traffic.
 	trafficWait sampler.Wait
 	// dryRunTask is the ID of the task in which Cruise Control is calculating the proposal.
 	dryRunTask string
@@ -38,7 +39,7 @@ func (a *inMemoryState) resetForDecision(d kafkarebalance.Decision) {
 	if d.NextState == apiv1.RebalancePendingProposal {
 		// The user has asked for a new proposal, so the retry limits start over. When Sluice plans again by itself, the state
 		// also becomes PendingProposal, but without a Decision, so the limits keep counting.
-		a.tracker.Restart()
+		a.runner.Restart()
 		a.trafficWait = sampler.Wait{}
 	}
 }

@@ -23,8 +23,9 @@ func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
 	if !isStopping && r.Rebalance.State() != apiv1.RebalanceRebalancing {
 		return r.beginRebalance(ctx)
 	}
-	// Without the finalizer a deletion would leave throttles behind. If the annotation strimzi.io/rebalance asks for a stop,
-	// it is kept until the rebalance has stopped.
+	// Add the finalizer, because deleting the KafkaRebalance would otherwise leave throttles behind. Also remove the annotation
+	// strimzi.io/rebalance once its action has been processed. During a stop, the annotation stays until the rebalance has
+	// stopped.
 	err := r.editMetadata(ctx, !isStopping && r.decision.RemovesRebalanceAnnotation, func(changed *apiv1.KafkaRebalance) {
 		if changed.DeletionTimestamp == nil {
 			controllerutil.AddFinalizer(changed, apiv1.FinalizerRebalance)
@@ -49,6 +50,7 @@ func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
 	case moves.Blocked:
 		return r.reportBlocked(ctx, result.Err)
 	case moves.PlanLost:
+		// LeftBehind returns a message about the reassignments and throttles that may remain in Kafka, or "" if there are none.
 		message := strings.TrimSuffix(result.Err.Error()+"; "+result.LeftBehind(), "; ")
 		r.event(driver.ReasonProposalOutOfDate, "A new proposal is being made: %s", message)
 		return driver.Immediately, r.releaseLockAndFinalizer(ctx, kafkarebalance.Report{
@@ -70,7 +72,8 @@ const continueMoves, stopMoves = false, true
 func (r *reconciliation) advanceEngine(ctx context.Context, stop bool) moves.Result {
 	settings := kafkarebalance.Settings(r.Rebalance)
 	settings.Stop = stop
-	result := r.engineFor(r.storedSession()).move(ctx, settings)
+	// status.sessionId records which engine made the proposal, and in which ConfigMaps the proposal is stored.
+	result := r.engineFor(r.parseSessionID()).move(ctx, settings)
 	if result.Err == nil {
 		r.env.Metrics.Progress(r.Rebalance.Namespace, r.Rebalance.Name, result.Progress)
 	}
@@ -95,11 +98,11 @@ func (r *reconciliation) job() driver.Job {
 }
 
 func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
-	p, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().PlanLocation)
+	p, err := r.store.LoadPlan(ctx, r.configMaps(), r.parseSessionID().PlanLocation)
 	// Cruise Control knows the reassignments itself, so its task can be polled or stopped without the stored proposal. Sluice
 	// then only loses the earlier throttle rates, which it would have restored afterward.
 	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.StopMoves
-	if isUnavailable && r.storedSession().CruiseControl.URL != "" {
+	if isUnavailable && r.parseSessionID().CruiseControl.URL != "" {
 		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control's task is not affected, but the throttles that were set before this rebalance "+
 			"cannot be restored, because %v. If there were any, set them again after the rebalance has ended", err)
 		return &proposal.Proposal{ClusterID: r.cluster().ID}, nil

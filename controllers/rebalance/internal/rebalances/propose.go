@@ -29,7 +29,7 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	}
 	session := kafkarebalance.Session{
 		Kafka: r.policy.Kafka.Name, SpecHash: kafkarebalance.HashSpec(r.Rebalance, r.CruiseControl),
-		PlanLocation: r.storedSession().PlanLocation, CruiseControl: r.CruiseControl,
+		PlanLocation: r.parseSessionID().PlanLocation, CruiseControl: r.CruiseControl,
 	}
 	// offer has the proposal, and the status and ConfigMap data that present it to the user.
 	offer, err := r.makeCheckedProposal(ctx, session)
@@ -80,7 +80,7 @@ func (r *reconciliation) refuseRequest(ctx context.Context, session kafkarebalan
 
 // pruneOldProposals deletes the stored proposals that are older than the proposal that the status names.
 func (r *reconciliation) pruneOldProposals(ctx context.Context) {
-	if err := r.store.PrunePlans(ctx, r.configMaps(), r.storedSession().PlanLocation); err != nil {
+	if err := r.store.PrunePlans(ctx, r.configMaps(), r.parseSessionID().PlanLocation); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
@@ -97,29 +97,32 @@ func (r *reconciliation) requeueDelayFor(state apiv1.RebalanceState) time.Durati
 // proposal and the status that presents it to the user. If the proposal moves nothing, makeCheckedProposal also asks Kafka
 // whether the cluster already is as requested.
 func (r *reconciliation) makeCheckedProposal(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
-	_, engineErr := r.policy.CruiseControl()
-	if err := cmp.Or(engineErr, r.checkOtherRebalances(ctx)); err != nil {
+	// r.policy has the Kafka and the related resources that say whether and how replicas may be moved. Its method CruiseControl
+	// only validates here: if the Kafka's Cruise Control annotations are invalid, neither engine may be used.
+	_, annotationErr := r.policy.CruiseControl()
+	if err := cmp.Or(annotationErr, r.checkOtherRebalances(ctx)); err != nil {
 		return kafkarebalance.Offer{}, err
 	}
 	offer, err := r.engineFor(session).makeProposal(ctx)
 	if err != nil {
 		return offer, err
 	}
-	tracker := r.inMemory.tracker
-	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !tracker.IsReplanning() {
+	// The runner knows whether an earlier plan has missed the goal, so that this proposal is for the rest (IsReplanning).
+	runner := r.inMemory.runner
+	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !runner.IsReplanning() {
 		return offer, moves.Invalid(err)
 	}
 	if !offer.Empty {
-		if tracker.IsReplanning() {
+		if runner.IsReplanning() {
 			offer.Report = offer.Report.Replanned()
 		}
 		return offer, nil
 	}
-	result := tracker.Verify(ctx, r.env.Checker(r.policy), goal.Of(offer.Proposal))
+	result := runner.Verify(ctx, r.env.Checker(r.policy), goal.Of(offer.Proposal))
 	if result.State == moves.Verifying {
 		return offer, fmt.Errorf("%w: %s", kafkarebalance.ErrVerifying, result.Verdict.Why)
 	}
-	return offer.WithVerdict(r.Rebalance, result.Verdict, tracker.IsReplanning()), nil
+	return offer.WithVerdict(r.Rebalance, result.Verdict, runner.IsReplanning()), nil
 }
 
 // reasonNameTaken is the reason of a warning condition: the progress ConfigMap cannot be written, because a ConfigMap of that

@@ -38,6 +38,7 @@ type Reconciler struct {
 
 // New returns a Reconciler.
 func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
+	// env.Live is a client that reads from the API server, without a cache.
 	return &Reconciler{env: env, measurements: measurements, store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env)}
 }
 
@@ -56,8 +57,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		return ctrl.Result{}, nil
 	}
 	current := &reconciliation{Reconciler: r, gatheredInput: s, inMemory: r.inMemoryStates.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
-	if current.inMemory.tracker == nil {
-		current.inMemory.tracker = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
+	if current.inMemory.runner == nil {
+		// The runner, a moves.Run, plans the rebalance, executes the plan and verifies the result. The constant
+		// moves.KafkaRebalance names the kind of operation, which selects the retry limits.
+		current.inMemory.runner = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
 	}
 	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.NextState, "why", current.decision.Why)
 	if current.callsCruiseControl() {
@@ -143,7 +146,7 @@ func (r *reconciliation) writeStatusAndClearAnnotation(ctx context.Context, repo
 // endExecution unlocks the cluster, and drops what is remembered of the plan.
 func (r *reconciliation) endExecution() {
 	r.executions.End(r.lockHolder().Name)
-	r.inMemory.tracker.EndPlan()
+	r.inMemory.runner.EndPlan()
 	r.env.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
 }
 

@@ -14,6 +14,8 @@ import (
 
 // stop begins or continues to stop a running rebalance. Stopping may take several reconciliations.
 func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
+	// The engine is what moves the replicas: Sluice's builtin executor, or Cruise Control. With stopMoves, each call takes the
+	// engine one step further in canceling its reassignments and restoring the throttles.
 	result := r.advanceEngine(ctx, stopMoves)
 	switch {
 	case result.State == moves.Stopping:
@@ -35,7 +37,7 @@ func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
 func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
 	report, progressData := r.decision.ReportAfterStop(r.Rebalance, result)
 	// A rebalance that was only paused stays in the state Rebalancing.
-	if report.State == apiv1.RebalanceRebalancing && r.storedSession().CruiseControl.URL != "" {
+	if report.State == apiv1.RebalanceRebalancing && r.parseSessionID().CruiseControl.URL != "" {
 		if err := r.renewSessionID(ctx, &report); err != nil {
 			return 0, err
 		}
@@ -57,14 +59,14 @@ func (r *reconciliation) enterStateAfterStop(ctx context.Context, result moves.R
 // Sluice recognizes its tasks in Cruise Control by the ID. With the old ID, the resumed rebalance would find the stopped task
 // and take it for a failure.
 func (r *reconciliation) renewSessionID(ctx context.Context, report *kafkarebalance.Report) error {
-	if _, err := r.store.LoadPlan(ctx, r.configMaps(), r.storedSession().PlanLocation); errors.Is(err, moves.ErrPlanUnreadable) {
+	if _, err := r.store.LoadPlan(ctx, r.configMaps(), r.parseSessionID().PlanLocation); errors.Is(err, moves.ErrPlanUnreadable) {
 		return nil // keep the proposal for a version of Sluice that can read it
 	}
 	p, err := r.loadPlan(ctx)
 	if err != nil {
 		return err
 	}
-	session := r.storedSession()
+	session := r.parseSessionID()
 	session.PlanLocation, err = r.store.SavePlan(ctx, r.configMaps(), session.PlanLocation, p)
 	report.Session = &session
 	return err

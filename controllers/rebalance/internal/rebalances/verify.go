@@ -14,9 +14,12 @@ import (
 // verify asks Kafka, when all reassignments are over, whether the rebalance has reached its goal, such as an empty broker.
 // Depending on the answer, it checks again later, ends the rebalance, or has a new plan made.
 func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
-	// execution has the plan that was executed. The engine that executed it, builtin or Cruise Control, derives the goal.
+	// execution has the plan that was executed. It is stored under the name with which this KafkaRebalance holds the lock on its
+	// Kafka cluster.
 	execution := r.executions.Of(r.lockHolder().Name)
-	result := r.engineFor(r.storedSession()).verify(ctx, execution)
+	// status.sessionId records which engine executed the plan: the builtin engine or Cruise Control. That engine derives the
+	// goal.
+	result := r.engineFor(r.parseSessionID()).verify(ctx, execution)
 	if result.State == moves.Verifying {
 		result.Progress.Note = kafkarebalance.VerifyingMessage(result.Verdict)
 		return driver.VerifyInterval, r.reportProgress(ctx, result.Progress)
@@ -28,8 +31,10 @@ func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
 	return max(result.NextCallDelay, driver.Immediately), nil // a delay of zero would not requeue at all
 }
 
+// verify derives the goal from the executed plan. The runner, which takes the rebalance through planning, moving and verifying,
+// has the Checker ask Kafka whether the goal is met, and decides whether to plan again.
 func (b builtinEngine) verify(ctx context.Context, e *driver.Execution) moves.Result {
-	return b.inMemory.tracker.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
+	return b.inMemory.runner.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
 }
 
 // verify derives the goal from the spec of the KafkaRebalance, because the stored proposal may be missing. In mode full, the
@@ -49,5 +54,5 @@ func (c cruiseControlEngine) verify(ctx context.Context, e *driver.Execution) mo
 		}
 		return verdict
 	}
-	return c.inMemory.tracker.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
+	return c.inMemory.runner.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
 }

@@ -103,10 +103,11 @@ func (r ConfigMapRef) owns(cm *corev1.ConfigMap) bool {
 	return owner != nil && owner.UID == r.owner.UID || r.hasLostOwner(cm)
 }
 
-// hasLostOwner reports whether a ConfigMap is a state or proposal ConfigMap of this cluster that has lost its owner reference
-// in a restore from a backup. Sluice writes other ConfigMaps for the cluster, too, which their labels rule out: the ConfigMaps
-// of Kafka nodes have LabelManagedBy, and the ConfigMap that tells the admission webhook what the brokers store has
-// LabelFacts.
+// hasLostOwner reports whether a ConfigMap is a state or proposal ConfigMap of this cluster that has lost its owner reference in
+// a restore from a backup. It returns false for the other ConfigMaps that Sluice writes for the cluster, and recognizes them by
+// their labels:
+//   - The ConfigMaps of Kafka nodes have LabelManagedBy.
+//   - The ConfigMap that tells the admission webhook what the brokers store has LabelFacts.
 func (r ConfigMapRef) hasLostOwner(cm *corev1.ConfigMap) bool {
 	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.kafkaName &&
 		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&

@@ -23,9 +23,9 @@ func (s *reconciliation) eventOnce(reason driver.EventReason, text string) {
 	}
 }
 
-// overridesRebalanceAnnotation reports whether b keeps Sluice from moving replicas although the Kafka's annotation
+// isPausedOrManagedElsewhere reports whether b keeps Sluice from moving replicas although the Kafka's annotation
 // sluice.dev/rebalance asks for it: another operator or engine is in charge, or the reconciliation of the Kafka is paused.
-func overridesRebalanceAnnotation(b moves.Blocker) bool {
+func isPausedOrManagedElsewhere(b moves.Blocker) bool {
 	return b.Cause == moves.OtherOperator || b.Cause == moves.OtherEngine || b.Cause == moves.ReconciliationPaused
 }
 
@@ -36,7 +36,7 @@ func (s *reconciliation) reportBlocker() {
 	switch message := s.Blocker.MessageWithEffect("no replica is moved"); {
 	case !s.isEnabled() && s.annotations.Request != "":
 		whyIgnored = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
-	case overridesRebalanceAnnotation(s.Blocker):
+	case isPausedOrManagedElsewhere(s.Blocker):
 		whyIgnored = message
 	case s.Blocker.Cause == moves.InvalidAnnotation:
 		whyInvalid = message

@@ -42,9 +42,9 @@ type reconciliation struct {
 
 func (s *reconciliation) key() driver.Key { return client.ObjectKeyFromObject(s.kafka) }
 
-// lockHolder returns the identity under which an operation of the kind m locks the cluster.
-func (s *reconciliation) lockHolder(m moves.Mover) moves.Holder {
-	return moves.Holder{Mover: m, Name: strimziscaling.HolderName(s.key())}
+// lockHolder returns the identity under which an operation of the given kind locks the cluster.
+func (s *reconciliation) lockHolder(kind moves.Mover) moves.Holder {
+	return moves.Holder{Mover: kind, Name: strimziscaling.HolderName(s.key())}
 }
 
 // cluster returns the cluster to connect to, always as one that Strimzi runs. That includes a Kafka that has just been handed
@@ -89,9 +89,10 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 		s.Request = s.Stored.Request.Update(s.annotations.Request, s.BrokerChanges)
 	}
 	s.inMemory = r.inMemoryStates.Of(kafka)
-	if s.inMemory.scalingTracker == nil {
-		s.inMemory.scalingTracker = moves.NewRun(moves.Scaling, r.env.Clock)
-		s.inMemory.requestTracker = moves.NewRun(moves.RequestedRebalance, r.env.Clock)
+	if s.inMemory.scalingRunner == nil {
+		// A runner (moves.Run) plans, executes and verifies one operation. It also counts the failures, and times the retries.
+		s.inMemory.scalingRunner = moves.NewRun(moves.Scaling, r.env.Clock)
+		s.inMemory.requestRunner = moves.NewRun(moves.RequestedRebalance, r.env.Clock)
 	}
 	return s, nil
 }
@@ -140,17 +141,18 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 		running := s.Stored.Operation
 		s.BrokerChanges.Drained = running.Mode == apiv1.ModeAddBrokers && len(brokerids.Intersection(s.BrokerChanges.Leaving, running.EligibleBrokers)) == 0
 		s.Next = inMemory.cachedStep
-		if !reflect.DeepEqual(inMemory.cachedStepPools, s.BrokerChanges) || s.env.Clock.Since(inMemory.cachedStepAt) >= pollInterval {
+		if !reflect.DeepEqual(inMemory.cachedStepBrokerChanges, s.BrokerChanges) || s.env.Clock.Since(inMemory.cachedStepAt) >= pollInterval {
 			s.Next = s.nextStep(ctx)
 		}
 	case s.CanStartOperation():
 		removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.BrokerChanges.Leaving}
+		// Checker returns a function that asks Kafka whether a goal is met. The goal here is that the leaving brokers are empty.
 		s.BrokerChanges.Drained = len(removal.Brokers) > 0 && s.env.Checker(s.policy)(ctx, goalOf(removal)).Answer == goal.Met
 		s.Next = s.nextStep(ctx)
 		if inMemory.lastAccess.err != nil {
 			s.CannotConnect = s.describeAccessFailure()
 		}
-		if inMemory.scalingTracker.RetryIn() > 0 && inMemory.failedOperation == s.Next.String() {
+		if inMemory.scalingRunner.RetryIn() > 0 && inMemory.failedOperation == s.Next.String() {
 			s.RecentFailure = inMemory.failureMessage
 		}
 	}
@@ -160,7 +162,7 @@ func (s *reconciliation) fillInputFromKafka(ctx context.Context) {
 // if there are such brokers, if no list of known brokers is stored yet, or if it is time to check that Sluice has access.
 func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
 	inMemory := s.inMemory
-	inMemory.cachedStepPools = s.BrokerChanges
+	inMemory.cachedStepBrokerChanges = s.BrokerChanges
 	inMemory.cachedStepAt = s.env.Clock.Now()
 	var cluster observed.Cluster
 	if !s.BrokerChanges.Done() || s.Stored.KnownBrokers == nil || s.isAccessCheckDue() {

@@ -16,8 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// This file plans and executes reassignments in a cluster that Strimzi runs. It serves two kinds of operation, which the
-// parameter kind tells apart: a scaling (emptying or filling brokers) and a rebalance that the user has requested.
+// This file plans and executes reassignments in a cluster that Strimzi runs. It serves two kinds of operation: a scaling
+// (emptying or filling brokers) and a rebalance that the user has requested. The parameter kind, a value of the enum
+// moves.Mover, tells them apart.
 
 // makePlan plans the reassignments for op.
 func (s *reconciliation) makePlan(ctx context.Context, kind moves.Mover, op placement.Operation) (_ *proposal.Proposal, err error) {
@@ -30,7 +31,7 @@ func (s *reconciliation) makePlan(ctx context.Context, kind moves.Mover, op plac
 			return nil, err
 		}
 	}
-	return s.executions.Plan(ctx, s.trackerOf(kind), request)
+	return s.executions.Plan(ctx, s.runnerOf(kind), request)
 }
 
 // isTemporary reports whether an error of makePlan only means that planning has to be tried again later.
@@ -38,12 +39,13 @@ func isTemporary(err error) bool {
 	return errors.Is(err, moves.ErrBusy) || errors.Is(err, moves.ErrAwaitingReplicaSizes) || errors.Is(err, sampler.ErrAwaitingSamples)
 }
 
-// trackerOf returns the moves.Run that tracks the plans and attempts of an operation.
-func (s *reconciliation) trackerOf(kind moves.Mover) *moves.Run {
+// runnerOf returns the moves.Run for a kind of operation. The Run drives the operation: it makes the plan, has the executor
+// carry the plan out, verifies the result, and counts the attempts.
+func (s *reconciliation) runnerOf(kind moves.Mover) *moves.Run {
 	if kind == moves.RequestedRebalance {
-		return s.inMemory.requestTracker
+		return s.inMemory.requestRunner
 	}
-	return s.inMemory.scalingTracker
+	return s.inMemory.scalingRunner
 }
 
 // advanceExecutor has the executor advance the stored plan once, or wind it down if stop is set.
@@ -51,7 +53,7 @@ func (s *reconciliation) advanceExecutor(ctx context.Context, kind moves.Mover, 
 	job := driver.Job{Cluster: s.cluster(), Holder: s.lockHolder(kind), Load: func(ctx context.Context) (*proposal.Proposal, error) {
 		return s.store.LoadPlan(ctx, s.stateConfigMap(), s.Stored.PlanLocation)
 	}}
-	result := s.trackerOf(kind).Move(ctx, s.executions.BuiltinEngine(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
+	result := s.runnerOf(kind).Move(ctx, s.executions.BuiltinEngine(job, s.policy), executor.Settings{Stop: stop, Throttle: s.annotations.Throttle})
 	if result.Err == nil {
 		s.recordAccess(nil)
 		s.inMemory.reportedEvents.Forget(driver.ReasonRecordUnreadable)
@@ -61,7 +63,7 @@ func (s *reconciliation) advanceExecutor(ctx context.Context, kind moves.Mover, 
 }
 
 // continuePlan calls advanceExecutor, and handles the results that a scaling and a requested rebalance treat alike. It stops
-// the plan if stopReason is not empty. The states Moved, Failed, Stopped and Abandoned are left to onPlanEnd.
+// the plan if stopReason is not empty. The states MovesEnded, Failed, Stopped and Abandoned are left to onPlanEnd.
 func (s *reconciliation) continuePlan(
 	ctx context.Context, kind moves.Mover, stopReason string, onPlanEnd func(moves.Result) (time.Duration, error),
 ) (time.Duration, error) {
@@ -78,7 +80,9 @@ func (s *reconciliation) continuePlan(
 		if s.Request.HasPlan() {
 			s.Request = s.Request.AsPending(message)
 		}
-		return driver.Immediately, s.writeNonMovingState(ctx, strimziscaling.Waiting, message)
+		// Unlike writeMessage, which changes only the message and the progress, this replaces the stored state and drops the
+		// plan.
+		return driver.Immediately, s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting, message)
 	case result.State == moves.Moving, result.State == moves.Stopping:
 		return result.NextCallDelay, s.reportProgress(ctx, result.Progress, stopReason)
 	default:
@@ -121,8 +125,8 @@ func (s *reconciliation) endPlan(subject string, result moves.Result) {
 
 func (s *reconciliation) endExecution() {
 	s.unlock(s.key())
-	s.inMemory.scalingTracker.EndPlan()
-	s.inMemory.requestTracker.EndPlan()
+	s.inMemory.scalingRunner.EndPlan()
+	s.inMemory.requestRunner.EndPlan()
 }
 
 // describeProgress says how far a plan has come, or why it has failed.

@@ -39,19 +39,18 @@ type Reconciler struct {
 // inMemoryState is what is remembered of a Kafka between reconciliations. After a restart of the operator it is empty: waits
 // then begin again, failed operations are retried at once, and some Events are repeated.
 type inMemoryState struct {
-	// scalingTracker and requestTracker each track one operation from its first plan to the check of its result, and count its
-	// attempts.
-	scalingTracker, requestTracker *moves.Run
+	// scalingRunner and requestRunner each plan, execute and verify one operation, and count its attempts.
+	scalingRunner, requestRunner *moves.Run
 	// failedOperation is the last scaling that has failed, and failureMessage says why.
 	failedOperation, failureMessage string
 	// obstacles say why the last plan of a scaling does not reach its whole goal.
 	obstacles []string
 
-	// cachedStep is the last result of nextStep: which brokers to empty or to fill. It was computed at cachedStepAt, for the
-	// node pools in cachedStepPools.
-	cachedStep      autorebalance.Step
-	cachedStepPools autorebalance.Scaling
-	cachedStepAt    time.Time
+	// cachedStep is the last result of nextStep: which brokers to empty or to fill. It was computed at cachedStepAt from
+	// cachedStepBrokerChanges, which lists the brokers that were being added or removed at that time.
+	cachedStep              autorebalance.Step
+	cachedStepBrokerChanges autorebalance.Scaling
+	cachedStepAt            time.Time
 	// brokerWaits remembers since when nextStep has been waiting for brokers.
 	brokerWaits autorebalance.WaitStartTimes
 
@@ -116,10 +115,12 @@ func (s *reconciliation) resetOutdatedRetriesAndEvents() {
 	}
 	// A requested rebalance starts over if brokers are being added or removed, or if the user has changed the request.
 	if !s.BrokerChanges.Settled() || s.Request.Text != s.Stored.Request.Text {
-		s.inMemory.requestTracker.Restart()
+		s.inMemory.requestRunner.Restart()
 	}
+	// s.Next is the result of nextStep: the scaling that is due next. Its Mode is empty if no scaling is due, so the count of
+	// failed scalings can start over.
 	if s.CanStartOperation() && s.CannotConnect == "" && s.Next.Mode == "" {
-		s.inMemory.scalingTracker.Restart()
+		s.inMemory.scalingRunner.Restart()
 		if s.Request.State != apiv1.RebalancePendingProposal {
 			s.inMemory.reportedEvents.Forget(driver.ReasonRebalanceFailed)
 		}
@@ -162,7 +163,7 @@ func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decisi
 	case s.Next.WaitReason != "" && !s.Next.WaitIsOverdue: // the scaling waits for brokers, and that wait has not timed out
 		requeueAfter = driver.WaitPollInterval
 	case s.RecentFailure != "":
-		requeueAfter = min(requeueAfter, max(s.inMemory.scalingTracker.RetryIn(), driver.Immediately))
+		requeueAfter = min(requeueAfter, max(s.inMemory.scalingRunner.RetryIn(), driver.Immediately))
 	}
 	if d.NeedsUser {
 		return requeueAfter, s.writeFailure(ctx, d.Message)
@@ -170,18 +171,18 @@ func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decisi
 	if d.Reason == strimziscaling.ReasonHeld {
 		s.eventOnce(driver.ReasonScaleDownHeld, d.Message)
 	}
-	return requeueAfter, s.writeNonMovingStateWithReason(ctx, d.State, d.Reason, d.Message)
+	return requeueAfter, s.writeStateWithReasonAndPrunePlans(ctx, d.State, d.Reason, d.Message)
 }
 
-// stayBlocked handles a Kafka whose replicas must not be moved now. It still writes the record with its list of known
-// brokers, so that brokers added in the meantime are recognized as new and filled later. It creates no record if Sluice is
-// not in charge of the Kafka's replicas.
+// stayBlocked handles a Kafka whose replicas must not be moved now. It still writes the record with its list of known brokers,
+// so that brokers added in the meantime are recognized as new and filled later. It creates no record if the Kafka does not ask
+// Sluice to move its replicas, if its reconciliation is paused, or if another operator or engine moves them.
 func (s *reconciliation) stayBlocked(ctx context.Context, d strimziscaling.Decision) (requeueAfter time.Duration, err error) {
 	if s.isEnabled() {
 		requeueAfter = pollInterval
 	}
-	if !s.hasRecord && (!s.isEnabled() || overridesRebalanceAnnotation(s.Blocker)) {
+	if !s.hasRecord && (!s.isEnabled() || isPausedOrManagedElsewhere(s.Blocker)) {
 		return requeueAfter, nil
 	}
-	return requeueAfter, s.writeNonMovingState(ctx, d.State, d.Message)
+	return requeueAfter, s.writeStateAndPrunePlans(ctx, d.State, d.Message)
 }

@@ -39,13 +39,13 @@ func (s *reconciliation) writeMessage(ctx context.Context, message string, progr
 	return s.writeRecord(ctx, next, progress)
 }
 
-// writeNonMovingState writes a state in which no replica is moved. It deletes the stored plans, except the proposal of a rebalance that
-// the user has requested.
-func (s *reconciliation) writeNonMovingState(ctx context.Context, state, message string) error {
-	return s.writeNonMovingStateWithReason(ctx, state, "", message)
+// writeStateAndPrunePlans writes a state in which no replica is moved. It deletes the stored plans, except the proposal of a
+// rebalance that the user has requested.
+func (s *reconciliation) writeStateAndPrunePlans(ctx context.Context, state, message string) error {
+	return s.writeStateWithReasonAndPrunePlans(ctx, state, "", message)
 }
 
-func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, state, reason, message string) error {
+func (s *reconciliation) writeStateWithReasonAndPrunePlans(ctx context.Context, state, reason, message string) error {
 	next := strimziscaling.Record{State: state, Reason: reason, Message: message, KnownBrokers: s.knownBrokers(),
 		PlanLocation: s.Stored.PlanLocation, Request: s.Request}
 	if !s.Request.HasPlan() {
@@ -62,13 +62,13 @@ func (s *reconciliation) writeNonMovingStateWithReason(ctx context.Context, stat
 // writeFailure reports, in the record and in an Event, a problem that keeps replicas from moving until a user acts.
 func (s *reconciliation) writeFailure(ctx context.Context, message string) error {
 	s.eventOnce(driver.ReasonRebalanceFailed, message)
-	return s.writeNonMovingStateWithReason(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
+	return s.writeStateWithReasonAndPrunePlans(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
 }
 
 // writeStopped records that a plan has ended early. The next reconciliation decides what follows.
 func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) (time.Duration, error) {
 	message := subject + ": stopped: " + why
-	if err := s.writeNonMovingState(ctx, strimziscaling.Waiting, message); err != nil {
+	if err := s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting, message); err != nil {
 		return 0, err
 	}
 	s.event(driver.ReasonRebalanceStopped, message)
@@ -94,7 +94,7 @@ func (s *reconciliation) knownBrokers() []int32 {
 	return append([]int32{}, known...)
 }
 
-// prunePlans deletes the plans before the current one. If that fails, the next call of writeNonMovingState tries again.
+// prunePlans deletes the plans before the current one. If that fails, the next call of writeStateAndPrunePlans tries again.
 func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.PlanLocation) {
 	if err := s.store.PrunePlans(ctx, s.stateConfigMap(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())

@@ -20,7 +20,7 @@ import (
 // for with the annotation sluice.dev/rebalance-request on the Kafka.
 func (s *reconciliation) writeRequest(ctx context.Context, eventReason driver.EventReason) error {
 	state, message := s.Request.Status(s.Approval)
-	if err := s.writeNonMovingState(ctx, state, message); err != nil {
+	if err := s.writeStateAndPrunePlans(ctx, state, message); err != nil {
 		return err
 	}
 	s.event(eventReason, s.Request.String()+": "+s.Request.Message)
@@ -45,16 +45,16 @@ func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error)
 		s.Request = s.Request.Refused(err.Error())
 		return pollInterval, s.writeRequest(ctx, driver.ReasonRebalanceIncomplete)
 	case isTemporary(err):
-		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
+		return driver.WaitPollInterval, s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
 	case err != nil:
 		return pollInterval, s.writeFailure(ctx, s.Request.String()+": "+s.explainError(err))
 	}
 	var result moves.Result
 	if len(p.Steps) == 0 {
-		result = s.inMemory.requestTracker.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
+		result = s.inMemory.requestRunner.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
 	}
 	if result.State == moves.Verifying {
-		return driver.VerifyInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting,
+		return driver.VerifyInterval, s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting,
 			s.Request.String()+": "+kafkarebalance.VerifyingMessage(result.Verdict))
 	}
 	return pollInterval, s.publishProposal(ctx, p, result.Verdict)
@@ -63,7 +63,7 @@ func (s *reconciliation) planRequest(ctx context.Context) (time.Duration, error)
 // publishProposal stores a proposal, and only then writes the state ConfigMap that refers to it and tells the user how to
 // approve it.
 func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
-	if s.Request, err = s.Request.WithProposal(p, s.annotations.Throttle, verdict, s.inMemory.requestTracker.IsReplanning()); err != nil {
+	if s.Request, err = s.Request.WithProposal(p, s.annotations.Throttle, verdict, s.inMemory.requestRunner.IsReplanning()); err != nil {
 		return err
 	}
 	if s.Request.HasPlan() {
@@ -89,7 +89,7 @@ func (s *reconciliation) executeRequest(ctx context.Context, stopReason string) 
 		}
 		if result.State == moves.MovesEnded {
 			plan := s.executions.Of(s.lockHolder(moves.RequestedRebalance).Name).Plan
-			result = s.inMemory.requestTracker.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
+			result = s.inMemory.requestRunner.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
 		}
 		if result.State == moves.Verifying {
 			return driver.VerifyInterval, s.writeMessage(ctx, kafkarebalance.VerifyingMessage(result.Verdict), nil)

@@ -19,8 +19,8 @@ import (
 )
 
 // This file handles a scaling of a cluster that Strimzi runs: Sluice empties the brokers that are being removed, or fills new
-// brokers with replicas. A scaling is planned, executed and then verified. Between reconciliations, its progress is kept in
-// the state ConfigMap (s.Stored).
+// brokers with replicas. A scaling is planned, executed and then verified. Between reconciliations, its progress is kept in the
+// state ConfigMap (s.Stored), and its plans and failures are counted in memory by scalingRunner.
 
 // goalOf returns what Kafka has to show after an operation: its brokers are empty, or have their share of replicas.
 func goalOf(op autorebalance.Operation) goal.Goal {
@@ -36,7 +36,7 @@ func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Opera
 	}
 	switch {
 	case isTemporary(err):
-		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
+		return driver.WaitPollInterval, s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.failScaling(ctx, op, s.explainError(err))
 	// The plan is empty because a new broker cannot take replicas, for example because it is down. That is no success.
@@ -94,10 +94,10 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 // verifyScaling reports the result of an operation that has nothing left to move.
 func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	if s.BrokerChanges.Cancels(op) {
-		s.inMemory.scalingTracker.Restart()
+		s.inMemory.scalingRunner.Restart() // resets the counts of plans and failures for the next scaling
 		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.BrokerChanges))
 	}
-	switch result := s.inMemory.scalingTracker.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
+	switch result := s.inMemory.scalingRunner.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
 	case result.State == moves.Verifying:
 		return result.NextCallDelay, s.writeVerifying(ctx)
 	case result.State == moves.Succeeded:
@@ -126,7 +126,7 @@ func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.O
 	if s.BrokerChanges.Done() {
 		state = strimziscaling.Idle
 	}
-	if err := s.writeNonMovingState(ctx, state, message); err != nil {
+	if err := s.writeStateAndPrunePlans(ctx, state, message); err != nil {
 		return err
 	}
 	s.event(driver.ReasonRebalanceFinished, strings.Join(append([]string{message}, warnings...), "; "))
@@ -142,13 +142,14 @@ func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Opera
 		if s.Stored.Operation.Mode != "" {
 			return s.writeStopped(ctx, op.String(), nextOp.WaitReason)
 		}
-		return driver.WaitPollInterval, s.writeNonMovingState(ctx, strimziscaling.Waiting, nextOp.String()+": "+nextOp.WaitReason)
+		return driver.WaitPollInterval, s.writeStateAndPrunePlans(ctx, strimziscaling.Waiting, nextOp.String()+": "+nextOp.WaitReason)
 	}
 	inMemory := s.inMemory
 	if inMemory.failedOperation != op.String() {
 		inMemory.failedOperation = op.String()
-		inMemory.scalingTracker.Restart()
+		inMemory.scalingRunner.Restart() // the failures of a different operation do not count
 	}
 	inMemory.failureMessage = op.String() + ": " + why
-	return min(inMemory.scalingTracker.Postpone(), pollInterval), s.writeFailure(ctx, inMemory.failureMessage)
+	// Postpone counts this failure, and returns the pause before the next attempt.
+	return min(inMemory.scalingRunner.Postpone(), pollInterval), s.writeFailure(ctx, inMemory.failureMessage)
 }
