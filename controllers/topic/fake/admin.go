@@ -29,9 +29,8 @@ type Topic struct {
 
 // Admin is the fake Kafka cluster. It implements the topic controller's connection.Admin. Its fields may be set between calls.
 //
-// In the names of its fields and methods, "option" means config. Broker configs are set and read in two ways:
-//   - For all brokers, SetBrokerOption sets a config, and the method BrokerOptions reads it.
-//   - For single brokers, the field OptionsOfBroker has overrides, and the method OptionsOfBrokers reads each broker's configs.
+// In the names of its fields and methods, "option" means config. A test sets a broker config on all brokers with
+// SetBrokerOption, or on a single broker with the field OptionsOfBroker.
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
@@ -71,10 +70,10 @@ type Admin struct {
 	Brokers int
 	// OnlyRunning makes DescribeCluster report that it lists only running brokers, as Kafka 3 does.
 	OnlyRunning bool
-	// OptionsOfBroker has broker configs that are set on single brokers, by broker ID. Only the method OptionsOfBrokers returns
-	// them. They do not affect the defaults that DescribeTopicConfigs returns.
+	// OptionsOfBroker overrides broker configs on single brokers, by broker ID. The controller sees these overrides only when it
+	// reads each broker's configs separately. They do not affect the defaults that DescribeTopicConfigs returns.
 	OptionsOfBroker map[int32]map[string]string
-	// BrokerOptionsErr is the error of every call of BrokerOptions, if it is set.
+	// BrokerOptionsErr makes every read of broker configs fail, if it is set.
 	BrokerOptionsErr error
 	// ID is the Kafka cluster ID.
 	ID string

@@ -158,7 +158,8 @@ func (a *Admin) applyConfigOps(before map[string]string, ops []kafka.ConfigOp) (
 func (a *Admin) validateValue(name, value string) error {
 	o, known := topicConfigDefs()[name]
 	switch {
-	case !known && slices.Contains(a.OwnOptions, name): // a vendor-specific topic config that the test has declared
+	// OwnOptions lists topic configs that Apache Kafka lacks, but that the simulated vendor's Kafka accepts with any value.
+	case !known && slices.Contains(a.OwnOptions, name):
 		return nil
 	case !known:
 		return invalidConfig("Unknown topic config name: %s", name)

@@ -47,7 +47,7 @@ func CreatedAfter(d time.Duration) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) { kt.CreationTimestamp = metav1.NewTime(Start.Add(d)) }
 }
 
-// Annotation sets an annotation of a KafkaTopic. For a Kafka, use Annotated.
+// Annotation returns an edit that sets an annotation on a KafkaTopic.
 func Annotation(name, value string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) {
 		if kt.Annotations == nil {
@@ -72,11 +72,10 @@ func InCluster(name string) func(*apiv1.KafkaTopic) {
 	return func(kt *apiv1.KafkaTopic) { kt.Labels = map[string]string{apiv1.LabelCluster: name} }
 }
 
-// Finalized adds Sluice's finalizer to a new KafkaTopic. Here, "finalized" means only that the KafkaTopic has the finalizer, not
-// that it is being deleted.
+// Finalized (read: "with finalizer") adds Sluice's finalizer to a new KafkaTopic.
 func Finalized(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{apiv1.FinalizerTopic} }
 
-// FinalizedByStrimzi adds the finalizer to a new KafkaTopic, with Strimzi's topic operator as its field manager.
+// FinalizedByStrimzi adds the same finalizer, and records in managedFields that Strimzi's topic operator has added it.
 func FinalizedByStrimzi(kt *apiv1.KafkaTopic) {
 	Finalized(kt)
 	kt.ManagedFields = []metav1.ManagedFieldsEntry{{
@@ -108,7 +107,7 @@ func Kafka(name string, edits ...func(*apiv1.Kafka)) *apiv1.Kafka {
 	return k
 }
 
-// Annotated sets an annotation of a Kafka. For a KafkaTopic, use Annotation.
+// Annotated returns an edit that sets an annotation on a Kafka.
 func Annotated(name, value string) func(*apiv1.Kafka) {
 	return func(k *apiv1.Kafka) { k.Annotations[name] = value }
 }

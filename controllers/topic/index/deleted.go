@@ -40,7 +40,7 @@ func (x *Index) Delete(lastVersion *apiv1.KafkaTopic, unconfirmed bool) (kept bo
 	var manager Manager
 	if old := x.entries.get(k); old != nil && old.topic.UID == lastVersion.UID {
 		finalizing = finalizing || old.finalizing
-		manager = old.recordIfManagingTopic()
+		manager = old.managerIfSelf()
 		if compareVersions(lastVersion, old.topic) < 0 {
 			// The index has a newer version than the delete event: the response to Sluice's own write. Prefer that version,
 			// because its status names the managed topic.
@@ -100,6 +100,7 @@ func (x *Index) actionInputForDeleted(s deletedResource) topicplan.ActionInput {
 	k := client.ObjectKeyFromObject(s.topic)
 	claims := slices.DeleteFunc(x.appendClaims(nil, x.claims.get(s.topic.ClaimedName())),
 		func(c topicplan.Claim) bool { return c.Resource == k })
+	// The empty argument omits the UID of the topic's manager. ClaimOf needs that UID only for c.Recorded, which is set below.
 	if c, ok := topicplan.ClaimOf(s.topic, ""); ok {
 		// Recorded means that this process has seen the KafkaTopic manage the topic.
 		c.Recorded, c.Deleting = s.manager.UID != "", true

@@ -83,8 +83,8 @@ func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.fromOtherCluster[client.ObjectKeyFromObject(t)] = t.UID
 }
 
-// recordIfManagingTopic returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
-func (e *entry) recordIfManagingTopic() Manager {
+// managerIfSelf returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
+func (e *entry) managerIfSelf() Manager {
 	if m := e.claims.manager; m.UID == e.topic.UID {
 		return m
 	}

@@ -49,7 +49,7 @@ func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] 
 				s.ActionInput, s.Manager, s.Unconfirmed = x.actionInputForDeleted(deleted[0]),
 					deleted[0].manager, deleted[0].unconfirmed
 			} else if e := x.entries.get(k); e != nil {
-				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.recordIfManagingTopic()
+				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.managerIfSelf()
 				claims = s.Claims
 			}
 			// ClaimedName is the name of the topic in Kafka: status.topicName, or else the name that the spec asks for.

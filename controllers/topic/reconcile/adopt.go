@@ -27,7 +27,8 @@ import (
 // configs that spec.config lacks. Instead of resetting them, Sluice lists their names in the annotation
 // sluice.dev/unmanaged-config or sluice.dev/kept-config of the KafkaTopic.
 type adoption struct {
-	// configsToKeep has the names of these configs, and the annotation to add them to.
+	// configsToKeep has the names of these configs in its field Options, and the name of the annotation that is to list them in
+	// its field Annotation.
 	configsToKeep topicplan.ConfigsToPreserve
 	// done reports that the topic was adopted in this batch.
 	done bool
@@ -75,37 +76,38 @@ func (w *workItem) alreadyManages(id string) bool {
 	if id != "" && id == w.topic.Status.TopicID {
 		w.fromOtherCluster = false // the resource has returned to the Kafka cluster that its status describes
 	}
-	isManagerInIndex := w.manager.UID != "" && !w.manager.Heir && w.manager.TopicID == id
+	isManagerInIndex := w.managerRecord.UID != "" && !w.managerRecord.Heir && w.managerRecord.TopicID == id
 	return isManagerInIndex || !w.fromOtherCluster && topicplan.StatusSaysManages(w.topic, id)
 }
 
 // isAboutToAdopt reports whether the resource is about to adopt an existing topic, and no problem has been found so far.
 func (w *workItem) isAboutToAdopt() bool {
-	return w.observed != nil && !w.managesTopic && !w.requeue.retry && len(w.problems()) == 0
+	return w.observed != nil && !w.managesTopic && !w.requeue.retry && len(w.recordedProblems()) == 0
 }
 
 // validateAdoptions asks Kafka whether it would accept the changes of resources that are about to adopt a topic. If a resource
 // does not fit the existing topic, its author probably meant a different topic.
 func (r *reconciliation) validateAdoptions(ctx context.Context) {
 	// A protected topic (sluice.dev/deletion-policy: protect) is not adopted if the spec would delete some of its records.
-	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.protectedBy != nil }) {
+	// selectOrRequeue returns the matching work items. If Kafka is unreachable, it queues them again and returns none.
+	for _, w := range r.selectOrRequeue(func(w *workItem) bool { return w.isAboutToAdopt() && w.protectedBy != nil }) {
 		_, heldBack := r.checkWriteForRecordLoss(ctx, w, w.plan.Ops)
 		r.reportHeldBack(w, apiv1.ReasonInvalidConfig, heldBack)
 	}
-	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.replicasPlan.Start }) {
+	for _, w := range r.selectOrRequeue(func(w *workItem) bool { return w.isAboutToAdopt() && w.replicasPlan.Start }) {
 		if brokers, known := r.countRegisteredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
 			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
-	// Validate all config changes of a topic together. If Kafka refuses them, validate again without the changes that the topic
-	// can be ready without, such as the removal of a config that a hosted Kafka service has added. Their refusal would only cause
-	// a warning, and must not prevent the adoption.
+	// Validate all config changes of a topic together. If Kafka refuses them, validate only the required changes. The other
+	// changes are optional, such as the removal of a config that a hosted Kafka service has added. The refusal of an optional
+	// change only causes a warning, and must not prevent the adoption.
 	allOps := func(w *workItem) []topicplan.ConfigOp { return w.plan.Ops }
 	requiredOps := func(w *workItem) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
 	refusals := r.validateConfigChanges(ctx,
-		r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && len(w.plan.Ops) > 0 }), allOps)
-	toRevalidate := r.selectDescribedByKafka(func(w *workItem) bool {
+		r.selectOrRequeue(func(w *workItem) bool { return w.isAboutToAdopt() && len(w.plan.Ops) > 0 }), allOps)
+	toRevalidate := r.selectOrRequeue(func(w *workItem) bool {
 		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(requiredOps(w)) < len(allOps(w))
 	})
 	for _, w := range toRevalidate {
@@ -117,7 +119,7 @@ func (r *reconciliation) validateAdoptions(ctx context.Context) {
 		w.faults.config = append(w.faults.config, configProblem(allOps(w), nil, err))
 	}
 	r.requestPartitions(ctx,
-		r.selectDescribedByKafka(func(w *workItem) bool { return w.isAboutToAdopt() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
+		r.selectOrRequeue(func(w *workItem) bool { return w.isAboutToAdopt() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
 // validateConfigChanges asks Kafka to validate config changes, and returns the refusals. Topics with a temporary error are retried
@@ -138,7 +140,7 @@ func (r *reconciliation) validateConfigChanges(ctx context.Context, items []*wor
 		switch err := answers[w.name]; {
 		case !ok, err == nil:
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-			w.retryLaterButStayInBatch(err)
+			w.scheduleRetryAndContinue(err)
 		default:
 			refusals[w] = err
 		}
@@ -152,7 +154,7 @@ func (r *reconciliation) validateConfigChanges(ctx context.Context, items []*wor
 func (r *reconciliation) adopt(ctx context.Context) {
 	var adopters, toPatch []*workItem
 	patches := map[*workItem]map[string]any{}
-	for _, w := range r.selectDescribedByKafka(func(w *workItem) bool {
+	for _, w := range r.selectOrRequeue(func(w *workItem) bool {
 		return w.isAboutToAdopt() || w.managesTopic && len(w.adoption.configsToKeep.Options) > 0
 	}) {
 		patch, problem := r.adoptionPatch(w)
@@ -170,13 +172,13 @@ func (r *reconciliation) adopt(ctx context.Context) {
 		return patches[w], false
 	})
 	for _, w := range adopters {
-		switch listing := w.adoption.configsToKeep; {
-		case w.requeue.skipRestOfBatch, w.adoption.annotationRefused: // the patch failed, or admission rejected it
+		switch configsToKeep := w.adoption.configsToKeep; {
+		case w.requeue.skipRemainingSteps, w.adoption.annotationRefused: // the patch failed, or admission rejected it
 		case w.managesTopic:
-			r.log(ctx, w, "Added options to the annotation that keeps them from being reset", "annotation", listing.Annotation, "options", listing.Options)
+			r.log(ctx, w, "Added options to the annotation that keeps them from being reset", "annotation", configsToKeep.Annotation, "options", configsToKeep.Options)
 		default:
 			w.managesTopic, w.adoption.done = true, true
-			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
+			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", configsToKeep.Options, "optionsChanged", w.plan.Ops)
 		}
 	}
 }
@@ -208,12 +210,13 @@ func (r *reconciliation) adoptionPatch(w *workItem) (map[string]any, *topicplan.
 		finalizers = append(slices.Clone(finalizers), apiv1.FinalizerTopic)
 	}
 	patch := finalizerPatch(w.topic, finalizers)
-	if listing := w.adoption.configsToKeep; len(listing.Options) > 0 {
-		value, problem := listing.Value(w.topic)
+	if configsToKeep := w.adoption.configsToKeep; len(configsToKeep.Options) > 0 {
+		// Value returns the annotation's current value with the config names appended.
+		value, problem := configsToKeep.Value(w.topic)
 		if problem != nil {
 			return nil, problem
 		}
-		patch["metadata"].(map[string]any)["annotations"] = map[string]any{listing.Annotation: value}
+		patch["metadata"].(map[string]any)["annotations"] = map[string]any{configsToKeep.Annotation: value}
 	} else if len(finalizers) == len(w.topic.Finalizers) {
 		return nil, nil
 	}

@@ -81,7 +81,7 @@ func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *workItem, a 
 		w.requeue.delay = topicplan.VerifyWriteDelay
 		a.Accepted()
 	case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
-		w.retryLaterButStayInBatch(err)
+		w.scheduleRetryAndContinue(err)
 		return false
 	case !unauthorized && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
 		// The changes are sent again in smaller requests.
@@ -89,13 +89,15 @@ func (r *reconciliation) handleConfigAnswer(ctx context.Context, w *workItem, a 
 		// The topic can be ready without these changes, so the refusal is only a warning.
 		r.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
 	default:
+		// a.Refused drops the refused request. It also drops the retention changes that would be unsafe alone, and returns
+		// those.
 		w.faults.config = append(w.faults.config, configProblem(ops, a.Refused(), err))
 	}
 	return a.Next() != nil
 }
 
-// configProblem describes Kafka's refusal of the config changes in ops. heldBack are retention changes that are not sent, because
-// they could delete records without the refused changes.
+// configProblem describes Kafka's refusal of the config changes in ops. heldBack are the topic's remaining retention changes. If
+// those were applied alone, they could delete records, so they are not sent.
 func configProblem(ops, heldBack []topicplan.ConfigOp, err error) topicplan.Problem {
 	problem := topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
 	switch {

@@ -15,7 +15,8 @@ import (
 
 // createTopics creates the missing topics, and takes their observed state from Kafka's response.
 func (r *reconciliation) createTopics(ctx context.Context) {
-	items, topics := r.selectDescribedByKafka(func(w *workItem) bool { return w.plan.Create }), []kafka.NewTopic(nil)
+	// selectOrRequeue returns the matching work items. If Kafka is unreachable, it queues them again and returns none.
+	items, topics := r.selectOrRequeue(func(w *workItem) bool { return w.plan.Create }), []kafka.NewTopic(nil)
 	for _, w := range items {
 		topics = append(topics, kafka.NewTopic{
 			Name: w.name, Partitions: w.desired.Partitions, ReplicationFactor: w.desired.Replicas, Config: w.desired.AtCreation(),
@@ -27,7 +28,7 @@ func (r *reconciliation) createTopics(ctx context.Context) {
 	answers, err := r.kafka.CreateTopics(ctx, topics)
 	answers, err = unsupportedAsTopicErrors(items, answers, err,
 		func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
-	if !r.checkChangeCall(ctx, items, "creating", err) {
+	if !r.changeSucceededOrRequeue(ctx, items, "creating", err) {
 		return
 	}
 	for _, w := range items {
@@ -56,23 +57,23 @@ func (r *reconciliation) handleCreation(ctx context.Context, w *workItem, create
 		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		r.saveRecentWrites(w)
 	case errors.Is(err, kafka.ErrTopicExists):
-		// Another client created the topic first, or an earlier response was lost, so describe the topic again. With ZooKeeper,
-		// the topic may also be awaiting deletion, which only the error message reveals.
+		// Another client created the topic first, or an earlier response was lost, so queue the resource at once to describe the
+		// topic again. With ZooKeeper, the topic may also be awaiting deletion, which only the error message reveals.
 		w.recentWrites = topicplan.RecentWrites{At: r.config.Clock.Now(), AlreadyExistsError: err.Error()}
 		r.saveRecentWrites(w)
 		w.finish("the topic already exists")
-		w.requeue.withoutOwnBackoff = true
-	case kafka.IsRetriable(err), r.isFactorRefusalTemporary(ctx, w, err):
-		w.retryLaterButStayInBatch(err)
+		w.requeue.retryImmediately = true
+	case kafka.IsRetriable(err), r.isTemporaryReplicationFactorError(ctx, w, err):
+		w.scheduleRetryAndContinue(err)
 	default:
 		w.faults.topic = r.explainRefusal(ctx, w, err)
 	}
 }
 
-// recordCreatedTopicsIfSpecNameChanged handles a race: Sluice created a topic, but the status write failed with a conflict,
+// repairStatusesOfCreatedTopics handles a race: Sluice created a topic, but the status write failed with a conflict,
 // because a user had changed spec.topicName in the meantime. It reads the resource again, and writes the created topic's name and
 // ID to its status. Otherwise no resource would manage the created topic.
-func (r *reconciliation) recordCreatedTopicsIfSpecNameChanged(ctx context.Context) {
+func (r *reconciliation) repairStatusesOfCreatedTopics(ctx context.Context) {
 	var items []*workItem
 	for _, w := range r.items {
 		if !w.writeConflict || !w.plan.Create || w.observed == nil {

@@ -36,8 +36,8 @@ func (r *reconciliation) pendingDeletions() []*workItem {
 }
 
 // confirmDeletions handles resources that disappeared while the watch was interrupted, so that no delete event was seen. It
-// asks the API server whether each is really gone. If a resource of that name exists, the topic is kept. That holds for a new
-// resource with the same name too, which then takes over the topic.
+// asks the API server whether each is really gone. If a resource of that name exists, the topic is kept. The topic is kept even
+// if that resource is a new resource, which then takes over the topic.
 func (r *reconciliation) confirmDeletions(ctx context.Context) {
 	var unconfirmed []*workItem
 	for _, w := range r.pendingDeletions() {
@@ -63,7 +63,9 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 		}
 	})
 	for _, w := range unconfirmed {
-		if w.deletionUnconfirmed && !w.requeue.skipRestOfBatch {
+		// Each check above has either confirmed the deletion or set skipRemainingSteps. If neither happened, the check never
+		// ran.
+		if w.deletionUnconfirmed && !w.requeue.skipRemainingSteps {
 			w.retry("the batch was canceled before the API server confirmed the deletion", 0)
 		}
 	}
@@ -85,11 +87,12 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedTopicID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
-	// Record an Event for each deleted topic, unless Kafka was unreachable. Then the topics probably still exist, and may stay
-	// in Kafka for good if the outage lasts. If Kafka did delete a topic, the next attempt records the Event TopicGone.
+	// Record an Event for each topic that Kafka has deleted, or may have deleted, as after a timeout. If Kafka was unreachable,
+	// the topics probably still exist, and a long outage can make Sluice give up on deleting them. The Event would be false in
+	// that case, so it is omitted. If an unreachable Kafka did delete a topic, the next attempt records the Event TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
 		for _, w := range items {
-			r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
+			r.reportDataLossUnlessRefused(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
 				"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted",
 				w.name, cmp.Or(w.managedTopicID(), "unknown"), r.cluster.ID()))
 		}

@@ -13,9 +13,9 @@ import (
 )
 
 // describeTopics reads the current state of the batch's topics from Kafka, and stores it in the work items, each of which holds
-// the state of one KafkaTopic. It skips the KafkaTopics that need another action than being compared with their topics, such as
-// paused or deleted KafkaTopics. It makes two calls for the whole batch: one for the partitions and replicas, and one for the
-// configs of the topics that exist.
+// the state of one KafkaTopic. Only KafkaTopics with the action Reconcile are included, so paused and deleted KafkaTopics are
+// skipped. It makes two calls for the whole batch: one for the partitions and replicas, and one for the configs of the topics
+// that exist.
 func (r *reconciliation) describeTopics(ctx context.Context) {
 	items := slices.AppendSeq(make([]*workItem, 0, len(r.items)), r.activeItemsWithAction(topicplan.Reconcile))
 	if r.kafkaUnreachable {
@@ -26,7 +26,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 		return
 	}
 	topics, err := r.kafka.DescribeTopics(ctx, topicNames(items))
-	if !r.checkReadCall(ctx, items, err) {
+	if !r.readSucceededOrRequeue(ctx, items, err) {
 		return
 	}
 	existing := make([]*workItem, 0, len(items))
@@ -41,7 +41,7 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	configs, err := r.kafka.DescribeTopicConfigs(ctx, topicNames(existing), configsToDescribe(existing)...)
 	configs, err = unsupportedAsTopicErrors(existing, configs, err,
 		func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
-	if !r.checkReadCall(ctx, items, err) {
+	if !r.readSucceededOrRequeue(ctx, items, err) {
 		return
 	}
 	for _, w := range existing {
@@ -71,10 +71,10 @@ func (w *workItem) storeDescription(d kafka.TopicDescription) bool {
 	case d.Err == nil:
 		// w.buffers is reused from batch to batch, which saves an allocation for each topic.
 		w.buffers.observed = observedOf(d)
-		w.described, w.observed = true, &w.buffers.observed
+		w.existenceKnown, w.observed = true, &w.buffers.observed
 		return true
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
-		w.described = true
+		w.existenceKnown = true
 	case kafka.IsRetriable(d.Err):
 		w.retryAwaitingKafka(d.Err.Error(), kafka.RetryDelay(d.Err))
 	default:

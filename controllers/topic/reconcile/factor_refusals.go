@@ -66,14 +66,14 @@ func (r *reconciliation) explainRefusal(ctx context.Context, w *workItem, err er
 	}
 	if shortage := r.describeBrokerShortage(ctx); shortage != "" {
 		problem.Message += ". " + shortage
-		w.requeue.retryAfterStatusWrite = true
+		w.requeue.retryAndUpdateConditions = true
 	}
 	return problem
 }
 
-// isFactorRefusalTemporary reports whether err is a refused replication factor that should be retried before it is reported. That
-// is the case if enough brokers are registered, or if the number of brokers is unknown.
-func (r *reconciliation) isFactorRefusalTemporary(ctx context.Context, w *workItem, err error) bool {
+// isTemporaryReplicationFactorError reports whether err is a refused replication factor that should be retried before it is
+// reported. That is the case if enough brokers are registered, or if the number of brokers is unknown.
+func (r *reconciliation) isTemporaryReplicationFactorError(ctx context.Context, w *workItem, err error) bool {
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.describeBrokerShortage(ctx) != "" || isReportedNotReady(w.topic) {
 		return false // another error, a known shortage of brokers, or already reported
 	}

@@ -36,35 +36,37 @@ func (r *reconciliation) addMissingFinalizers(ctx context.Context) {
 	if !r.config.UseFinalizers {
 		return
 	}
-	r.patchToAddFinalizer(ctx, r.selectDescribedByKafka(func(w *workItem) bool {
+	// selectOrRequeue returns the matching work items. If Kafka is unreachable, it queues them again and returns none.
+	r.patchToAddFinalizer(ctx, r.selectOrRequeue(func(w *workItem) bool {
 		return (w.plan.Create || w.managesTopic) && !hasFinalizer(w.topic)
 	}))
 }
 
-// finishDeletionsAndReleases removes Sluice's finalizer from the resources that no longer need it (canRemoveFinalizer), because
+// removeUnneededFinalizers removes Sluice's finalizer from the resources that no longer need it (canRemoveFinalizer), because
 // their topics were deleted or are to stay in Kafka.
-func (r *reconciliation) finishDeletionsAndReleases(ctx context.Context) {
-	var released, withFinalizer []*workItem
+func (r *reconciliation) removeUnneededFinalizers(ctx context.Context) {
+	var removable, withFinalizer []*workItem
 	for _, w := range r.items {
-		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch {
+		if !w.canRemoveFinalizer || w.requeue.skipRemainingSteps {
 			continue
 		}
-		released = append(released, w)
+		removable = append(removable, w)
 		if !w.resourceGone && hasFinalizer(w.topic) {
 			withFinalizer = append(withFinalizer, w)
 		}
 	}
 	r.patchToRemoveFinalizer(ctx, withFinalizer)
-	for _, w := range released {
-		if w.requeue.skipRestOfBatch {
+	for _, w := range removable {
+		if w.requeue.skipRemainingSteps {
 			continue // the finalizer could not be removed
 		}
 		w.finish(w.decision.Reason)
 		if w.orphanCause.reason != "" {
-			r.orphans.reportOrphanedTopic(ctx, w.topic, r.cluster.ID(), w.orphanCause)
+			r.orphanHandler.reportOrphanedTopic(ctx, w.topic, r.cluster.ID(), w.orphanCause)
 		}
 		if w.decision.Action == topicplan.Release && !w.resourceGone {
-			// The resource no longer belongs to this Kafka cluster, so drop it from the cluster's index although it still
+			// The action Release means that Sluice stops managing the resource and keeps its topic, for example because the
+			// resource was relabeled for another Kafka cluster. Drop the resource from this cluster's index although it still
 			// exists.
 			r.index.RemoveReleased(w.topic)
 		}
@@ -78,7 +80,7 @@ func (r *reconciliation) handOverTopicsToSuccessors(ctx context.Context) {
 	var needFinalizer []*workItem
 	successorOf := map[*workItem]*workItem{}
 	for _, w := range r.items {
-		if !w.canRemoveFinalizer || w.requeue.skipRestOfBatch || w.decision.Successor == (key{}) {
+		if !w.canRemoveFinalizer || w.requeue.skipRemainingSteps || w.decision.Successor == (key{}) {
 			continue
 		}
 		t, known := r.index.Get(w.decision.Successor)
@@ -94,7 +96,7 @@ func (r *reconciliation) handOverTopicsToSuccessors(ctx context.Context) {
 	}
 	r.patchToAddFinalizer(ctx, needFinalizer)
 	for w, successor := range successorOf {
-		if successor.requeue.skipRestOfBatch || !r.index.HandOver(w.name, w.managedTopicID(), successor.key()) {
+		if successor.requeue.skipRemainingSteps || !r.index.HandOver(w.name, w.managedTopicID(), successor.key()) {
 			w.retry("the resource that claims its topic changed", 0)
 		}
 	}

@@ -20,12 +20,12 @@ import (
 func (r *reconciliation) reportLastingErrors(context.Context) {
 	for _, w := range r.items {
 		// queue.Failing returns how long the resource has been failing.
-		if !w.requeue.awaitsKafka || w.resourceGone || len(w.problems()) > 0 || topicplan.ReadyAtCurrentGeneration(w.topic) && !w.topicDiffersFromSpec() ||
+		if !w.requeue.awaitsKafka || w.resourceGone || len(w.recordedProblems()) > 0 || topicplan.ReadyAtCurrentGeneration(w.topic) && !w.topicDiffersFromSpec() ||
 			r.queue.Failing(w.key()) < r.config.UnreachableAfter {
 			continue
 		}
 		input := topicplan.StatusInput{PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}
-		if w.described && w.plan.StaleReason == "" {
+		if w.existenceKnown && w.plan.StaleReason == "" {
 			input = r.statusInput(w)
 		}
 		// Waiting marks the problem as one that may end by itself. WaitingStatus does that too, but would drop the warnings and
@@ -41,7 +41,9 @@ func (r *reconciliation) reportLastingErrors(context.Context) {
 
 // topicDiffersFromSpec reports whether Kafka has shown that the topic is not as desired.
 func (w *workItem) topicDiffersFromSpec() bool {
-	return w.described && (w.observed == nil || !w.managesTopic || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
+	// MustListReassignments is a predicate. With no ongoing replication factor change (nil) and no engine to run one (false), it
+	// reports only whether the replica count of some partition differs from spec.replicas.
+	return w.existenceKnown && (w.observed == nil || !w.managesTopic || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
 		topicplan.MustListReassignments(w.desired, w.observed, nil, false))
 }
 

@@ -36,14 +36,14 @@ func (r *reconciliation) keepTopicsOfUncertainOwnership(ctx context.Context) {
 		return
 	}
 	topics, err := r.kafka.DescribeTopics(ctx, topicNames(items))
-	if !r.checkReadCall(ctx, items, err) {
+	if !r.readSucceededOrRequeue(ctx, items, err) {
 		return
 	}
 	var toCheck []*workItem
 	partitions := map[string]int32{}
 	for _, w := range items {
 		if d := topics[w.name]; r.needsRecordCheck(ctx, w, d) {
-			w.manager.TopicID = d.ID // delete by this ID, in case the topic is replaced after the check
+			w.managerRecord.TopicID = d.ID // delete by this ID, in case the topic is replaced after the check
 			toCheck, partitions[w.name] = append(toCheck, w), int32(len(d.Partitions))
 		}
 	}
@@ -51,7 +51,7 @@ func (r *reconciliation) keepTopicsOfUncertainOwnership(ctx context.Context) {
 		return
 	}
 	hadRecords, err := r.kafka.Written(ctx, partitions)
-	if !r.checkReadCall(ctx, toCheck, err) {
+	if !r.readSucceededOrRequeue(ctx, toCheck, err) {
 		return
 	}
 	for _, w := range toCheck {
@@ -59,11 +59,12 @@ func (r *reconciliation) keepTopicsOfUncertainOwnership(ctx context.Context) {
 	}
 }
 
-// hasProofOfOwnership reports whether the status or the in-memory index shows that the resource manages its topic. w.manager is
-// set if the index lists the resource as the topic's manager. With Heir, the resource is only next in line after a deleted
-// manager, and has yet to adopt the topic.
+// hasProofOfOwnership reports whether the status or the in-memory index shows that the resource manages its topic.
+// w.managerRecord is the index's record that the resource manages the topic, or the zero value. A record with the flag Heir is
+// no proof: it only says that the KafkaTopic that managed the topic was deleted, and that this resource is next to adopt the
+// topic.
 func (w *workItem) hasProofOfOwnership() bool {
-	return w.managedTopicID() != "" || w.manager.UID != "" && !w.manager.Heir || topicplan.ProvesOwnership(w.topic)
+	return w.managedTopicID() != "" || w.managerRecord.UID != "" && !w.managerRecord.Heir || topicplan.ProvesOwnership(w.topic)
 }
 
 // needsRecordCheck reports whether the topic may be deleted only if it never had records. If it returns false, it has already
@@ -168,7 +169,7 @@ func (r *reconciliation) describeMissingKafka(ctx context.Context, k key) string
 		return "the label is missing"
 	}
 	// KafkaGone asks the API server, and returns a message if the Kafka resource is deleted or being deleted.
-	message, err := r.orphans.KafkaGone(ctx, k)
+	message, err := r.orphanHandler.KafkaGone(ctx, k)
 	r.heartbeat.Beat()
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of relabelled topics exists")

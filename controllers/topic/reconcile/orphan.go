@@ -37,7 +37,7 @@ func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
 	if len(items) == 0 || r.cluster.Kafka == nil {
 		return
 	}
-	goneMessage, err := r.orphans.KafkaGone(ctx, *r.cluster.Kafka)
+	goneMessage, err := r.orphanHandler.KafkaGone(ctx, *r.cluster.Kafka)
 	r.heartbeat.Beat()
 	if err != nil {
 		// It is not known whether the Kafka exists: delete the topics as usual.
@@ -56,8 +56,9 @@ func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
 	}
 }
 
-// Orphans is a helper that decides which topics stay in Kafka although their resources are deleted, removes the finalizers of
-// those resources, and reports the orphaned topics. It is used for one batch.
+// Orphans handles the orphaning of topics during one batch, and holds no topics itself. It checks whether a topic may be
+// orphaned, for example because its Kafka resource is gone, removes the finalizer of the KafkaTopic, and reports the orphaned
+// topic.
 type Orphans struct {
 	config *Config
 	// namespaces caches the namespaces that have been read.
@@ -114,6 +115,7 @@ func (o *Orphans) ReportMissingKafka(ctx context.Context, t *apiv1.KafkaTopic, g
 		"metadata.labels[%s]: %s, so nobody has reconciled this topic. Unless the Kafka has been created since, set the label to the name "+
 			"of a Kafka in this namespace, or of an external cluster that serves the namespace",
 		apiv1.LabelCluster, goneMessage)}, o.config.Clock.Now())
+	// KeptFields selects the optional status fields to write (partitions and replicas). The zero value selects neither.
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), statusPatch(t, s, topicplan.KeptFields{}), true)
 	return err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err)
 }
@@ -159,13 +161,13 @@ func (r *reconciliation) orphanIfKafkaUnreachable(ctx context.Context) {
 	}
 	allowedByNamespace := map[string]bool{}
 	for _, w := range r.items {
-		// Skip all but the deletions that Kafka did not answer, which are those that are queued again without their own backoff.
-		if w.decision.Action != topicplan.Delete || !w.requeue.withoutOwnBackoff {
+		// Only deletions that Kafka did not answer qualify. requeueUnanswered has marked them with retryImmediately.
+		if w.decision.Action != topicplan.Delete || !w.requeue.retryImmediately {
 			continue
 		}
 		orphan, known := allowedByNamespace[w.topic.Namespace]
 		if !known {
-			orphan = r.orphans.mayOrphanWhenUnreachable(ctx, w.topic.Namespace)
+			orphan = r.orphanHandler.mayOrphanWhenUnreachable(ctx, w.topic.Namespace)
 			allowedByNamespace[w.topic.Namespace] = orphan
 			r.heartbeat.Beat()
 		}

@@ -49,9 +49,10 @@ func (r *reconciliation) requestPartitions(ctx context.Context, items []*workIte
 			// description still shows the same partition count.
 			w.recentWrites.PartitionCountAtRefusal, w.recentWrites.AddPartitionsError = w.observed.Partitions, err.Error()
 			r.saveRecentWrites(w)
-			w.retryLaterButStayInBatch(err)
-		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.isFactorRefusalTemporary(ctx, w, err):
-			w.retryLaterButStayInBatch(err)
+			w.scheduleRetryAndContinue(err) // the remaining steps of this batch, such as the status write, still run for w
+		// New partitions need replicas too, so Kafka answers INVALID_REPLICATION_FACTOR while too few brokers are running.
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.isTemporaryReplicationFactorError(ctx, w, err):
+			w.scheduleRetryAndContinue(err)
 		default:
 			w.faults.partitions = r.explainRefusal(ctx, w, err)
 		}

@@ -49,6 +49,8 @@ func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workIte
 	if len(ops) == 0 {
 		return write, nil
 	}
+	// DefaultsByBrokerGroup is a slice of functions that look up the default of a config, one function for each set of brokers
+	// with identical defaults. Start with a single function, which knows only the defaults that no broker config can change.
 	currentValues, defaults := w.cleanupConfigs(), effective.DefaultsByBrokerGroup{effective.DefaultWithoutBrokerConfigs}
 	// The brokers' defaults have to be read in two cases. If a config is removed, the topic's description does not show the
 	// default that will replace it. If a protected topic inherits a config, the description shows only the default of the
@@ -110,16 +112,16 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 			w.appliedOps = append(w.appliedOps, write.ops...)
 		}
 		for _, c := range write.losses {
-			r.reportLoss(w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
+			r.reportDataLossUnlessRefused(w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
 		}
 	}
 	return answers, err
 }
 
-// reportLoss records an Event that a request has deleted records. answer is the request's error, or nil. If Kafka refused the
-// request, nothing is recorded. After any other error, such as a timeout, the Event is recorded: the request may have been
-// applied, and a later batch would then find nothing to report.
-func (r *reconciliation) reportLoss(w *workItem, reason string, answer error, message string) {
+// reportDataLossUnlessRefused records an Event that a request has deleted records. answer is the request's error, or nil. If
+// Kafka refused the request, nothing is recorded. After any other error, such as a timeout, the Event is recorded: the request
+// may have been applied, and a later batch would then find nothing to report.
+func (r *reconciliation) reportDataLossUnlessRefused(w *workItem, reason string, answer error, message string) {
 	_, answered := errors.AsType[*kafka.Error](answer)
 	switch {
 	case answer == nil:

@@ -92,7 +92,9 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 	// Subjects yields each KafkaTopic of the batch, with what the in-memory index knows about it.
 	state := r.newReconciliation(r.index.Subjects(b), cluster, heartbeat)
 	defer state.recycleWorkItems()
-	state.kafka, state.engine, state.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
+	// The engine moves replicas in the background to change replication factors. The orphan handler decides whether the deletion
+	// of a KafkaTopic may finish although its topic cannot be deleted.
+	state.kafka, state.engine, state.orphanHandler = clients.Admin, clients.Engine, r.config.NewOrphans()
 	for _, step := range []func(context.Context){
 		state.removeFinalizersIfDisabled,
 		// Resources that need nothing from Kafka come first: they must not wait for a Kafka that
@@ -107,11 +109,12 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		state.orphanIfKafkaUnreachable,
 		state.handOverTopicsToSuccessors,
 		state.reportUnknownClusters,
-		state.finishDeletionsAndReleases,
+		state.removeUnneededFinalizers,
 		// The progress of replication factor changes is read before the topics are described. If a change is reported as
 		// finished, the description then already shows its result.
-		state.pollReplicas,
+		state.pollReplicationFactorChanges,
 		state.describeTopics,
+		// Several KafkaTopics can name the same topic. Only one of them, the topic's manager, may change or delete the topic.
 		state.decideManagers,
 		state.listReassignments,
 		state.planChanges,
@@ -126,12 +129,15 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		// Irreversible changes come last.
 		state.configureTopics,
 		state.addPartitions,
-		state.changeReplicas,
+		state.startReplicationFactorChanges,
 		state.decideStatuses,
 		state.reportLastingErrors,
 		state.writeStatuses,
-		state.recordCreatedTopicsIfSpecNameChanged,
+		// If a user changed spec.topicName while the topic was being created, the status write above has failed with a conflict.
+		// Write the created topic's name and ID to the status anyway, so that the resource manages that topic.
+		state.repairStatusesOfCreatedTopics,
 		state.setInheritedConfigsExplicitly,
+		// Remember in the in-memory index which KafkaTopic manages each topic.
 		state.recordManagers,
 	} {
 		step(ctx)
@@ -148,7 +154,7 @@ func (r *reconciliation) recordMetrics(ctx context.Context, b batch.Batch[key]) 
 	counts := metrics.Reconciliations{Locked: b.SetAside}
 	for _, w := range r.items {
 		switch {
-		case w.requeue.retry, w.requeue.withoutOwnBackoff:
+		case w.requeue.retry, w.requeue.retryImmediately:
 			counts.Retried++
 		case w.failed:
 			counts.Failed++
@@ -167,7 +173,7 @@ func (r *reconciliation) recordMetrics(ctx context.Context, b batch.Batch[key]) 
 // decideWithoutKafka completes the resources that need no call to Kafka.
 func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 	for _, w := range r.items {
-		if w.requeue.skipRestOfBatch {
+		if w.requeue.skipRemainingSteps {
 			continue
 		}
 		var s apiv1.KafkaTopicStatus
@@ -208,7 +214,7 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 // planChanges plans the changes of the described topics.
 func (r *reconciliation) planChanges(ctx context.Context) {
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
-		if !w.described {
+		if !w.existenceKnown {
 			continue
 		}
 		w.plan = topicplan.Decide(w.desired, w.observed, w.recentWrites, r.now)
@@ -219,11 +225,11 @@ func (r *reconciliation) planChanges(ctx context.Context) {
 		}
 		w.recentWrites.Writes = w.plan.EarlierWrites
 		if w.protectedBy != nil && r.cluster.Kafka != nil {
-			// The topic is protected (sluice.dev/deletion-policy: protect). Once it is ready, admission assumes that the
-			// retention configs in its spec are set on the topic itself, and lets a user lower the cluster's defaults. So the
-			// topic must not become ready while it only inherits these values.
+			// The topic is protected (sluice.dev/deletion-policy: protect). Once the KafkaTopic is ready, the admission webhook
+			// assumes that the retention configs in the spec are set on the topic itself, and lets a user lower the cluster's
+			// defaults. So the KafkaTopic must not become ready while the topic only inherits these values.
 			w.plan.RequireSetOnTopic(loss.CleanupConfigNames)
 		}
-		r.decideReplicas(ctx, w)
+		r.planReplicationFactor(ctx, w)
 	}
 }

@@ -23,9 +23,9 @@ const ChangeInterval = 10 * time.Second
 // could block a batch until the liveness check fails, and one Kafka cluster would get the operator restarted for all clusters.
 const engineTimeout = time.Minute
 
-// pollReplicas asks the engine for the progress of the replication factor changes that are under way, in one call for the whole
-// batch. Each change is identified by the session ID in status.replicasChange.
-func (r *reconciliation) pollReplicas(ctx context.Context) {
+// pollReplicationFactorChanges asks the engine for the progress of the replication factor changes that are under way, in one
+// call for the whole batch. Each change is identified by the session ID in status.replicasChange.
+func (r *reconciliation) pollReplicationFactorChanges(ctx context.Context) {
 	if r.engine == nil || r.kafkaUnreachable {
 		return
 	}
@@ -65,7 +65,7 @@ func describeEngineError(err error) string {
 func (r *reconciliation) listReassignments(ctx context.Context) {
 	var items []*workItem
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
-		if w.described && topicplan.MustListReassignments(w.desired, w.observed, w.recentWrites.CurrentReplicasChange(w.topic), r.engine != nil) {
+		if w.existenceKnown && topicplan.MustListReassignments(w.desired, w.observed, w.recentWrites.CurrentReplicasChange(w.topic), r.engine != nil) {
 			items = append(items, w)
 		}
 	}
@@ -75,7 +75,7 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 	reassignments, err := r.kafka.Reassignments(ctx, topicNames(items))
 	r.heartbeat.Beat()
 	if errors.Is(err, kafka.ErrUnreachable) {
-		r.checkReadCall(ctx, items, err) // handles the outage, and queues the topics again
+		r.readSucceededOrRequeue(ctx, items, err) // handles the outage, and queues the topics again
 		return
 	}
 	for _, w := range items {
@@ -83,7 +83,7 @@ func (r *reconciliation) listReassignments(ctx context.Context) {
 		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // a Kafka without this API has no reassignments
 			w.observed.ReassignmentsKnown, w.observed.TargetReplicaCounts = true, targetReplicaCounts(reassignments[w.name])
 		case kafka.IsRetriable(err):
-			w.retryLaterButStayInBatch(err)
+			w.scheduleRetryAndContinue(err) // the remaining steps of this batch, such as config changes, still run for w
 		default:
 			w.faults.replicas = kafkaProblem(err)
 		}
@@ -101,8 +101,8 @@ func targetReplicaCounts(partitions []observed.Partition) map[int32]int {
 	return counts
 }
 
-// decideReplicas plans the next action for a topic's replication factor, and cancels a change that is no longer wanted.
-func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
+// planReplicationFactor plans the next action for a topic's replication factor, and cancels a change that is no longer wanted.
+func (r *reconciliation) planReplicationFactor(ctx context.Context, w *workItem) {
 	if w.observed == nil {
 		w.replicasPlan = topicplan.ReplicasPlan{} // the topic will be created with the desired replication factor
 		return
@@ -124,6 +124,7 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
 	if r.engine != nil && currentChange != nil && currentChange.TargetReplicas != int64(w.desired.Replicas) {
 		r.engine.Withdraw(w.name)
 	}
+	// Next is the new value of status.replicasChange. It is nil if no change is pending or running, so currentChange has ended.
 	if currentChange != nil && w.replicasPlan.Next == nil {
 		r.log(ctx, w, "Finished changing the replication factor",
 			"reason", w.replicasPlan.Reason, "targetReplicas", currentChange.TargetReplicas)
@@ -131,8 +132,8 @@ func (r *reconciliation) decideReplicas(ctx context.Context, w *workItem) {
 	}
 }
 
-// changeReplicas makes the engine start the planned changes: one call for the whole batch.
-func (r *reconciliation) changeReplicas(ctx context.Context) {
+// startReplicationFactorChanges makes the engine start the planned changes: one call for the whole batch.
+func (r *reconciliation) startReplicationFactorChanges(ctx context.Context) {
 	items := r.selectManaged(func(w *workItem) bool { return w.replicasPlan.Start })
 	if len(items) == 0 {
 		return
@@ -178,6 +179,7 @@ func (w *workItem) requeueForReplicas() {
 			w.requeue.delay = ChangeInterval
 		}
 	case topicplan.AfterBackoff:
-		w.requeue.retryAfterStatusWrite = true
+		// Retry after the backoff, and let this batch update the conditions, so that they show the state of the change.
+		w.requeue.retryAndUpdateConditions = true
 	}
 }

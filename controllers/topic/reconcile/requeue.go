@@ -73,17 +73,20 @@ func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 
 // requeuePlan says whether and when a key is queued again after its batch.
 type requeuePlan struct {
-	// skipRestOfBatch makes the rest of the batch skip this key.
-	skipRestOfBatch bool
-	// retry queues the key again after its backoff or after minWait, whichever is longer. The conditions in the status usually
-	// stay as they are.
+	// skipRemainingSteps makes the remaining steps of the batch skip this key. Other keys are not affected.
+	skipRemainingSteps bool
+	// retry queues the key again after its backoff or after minWait, whichever is longer. It marks the result of this batch as
+	// incomplete, so the conditions in the status change only if the batch has also found a permanent problem, or if Kafka's
+	// errors have lasted for Config.UnreachableAfter.
 	retry   bool
 	minWait time.Duration
-	// retryAfterStatusWrite is like retry, but the result of this batch is written to the status.
-	retryAfterStatusWrite bool
-	// withoutOwnBackoff queues the key again without a backoff of its own. It is set if Kafka did not answer at all, in which
-	// case the whole queue backs off, and if a topic that was to be created turns out to exist.
-	withoutOwnBackoff bool
+	// retryAndUpdateConditions queues the key as retry does, but the result of this batch counts as complete, so the conditions
+	// are updated as usual.
+	retryAndUpdateConditions bool
+	// retryImmediately queues the key again at once, bypassing the per-key backoff. It is set in either of two cases:
+	//   - Kafka did not answer at all. The whole queue then backs off instead.
+	//   - A topic that was to be created turns out to exist.
+	retryImmediately bool
 	// awaitsKafka reports that the key is queued again because Kafka has not completed a request,
 	// or does not show its result yet.
 	awaitsKafka bool
@@ -93,8 +96,8 @@ type requeuePlan struct {
 	reason string
 }
 
-// finish makes the rest of the batch skip this work item (one resource of the batch).
-func (w *workItem) finish(why string) { w.requeue.skipRestOfBatch, w.requeue.reason = true, why }
+// finish makes the remaining steps of the batch skip this work item (one resource of the batch).
+func (w *workItem) finish(why string) { w.requeue.skipRemainingSteps, w.requeue.reason = true, why }
 
 // retry is like finish, and also queues the resource again after its backoff, but no sooner than wait.
 func (w *workItem) retry(why string, wait time.Duration) {
@@ -108,8 +111,8 @@ func (w *workItem) retryAwaitingKafka(why string, wait time.Duration) {
 	w.requeue.awaitsKafka = true
 }
 
-// retryLaterButStayInBatch is like retryAwaitingKafka, but the rest of this batch still processes the resource.
-func (w *workItem) retryLaterButStayInBatch(err error) {
+// scheduleRetryAndContinue is like retryAwaitingKafka, but the remaining steps of this batch still process the resource.
+func (w *workItem) scheduleRetryAndContinue(err error) {
 	w.requeue.retry, w.requeue.awaitsKafka = true, true
 	w.requeue.minWait, w.requeue.reason = max(w.requeue.minWait, kafka.RetryDelay(err)), err.Error()
 }
@@ -117,7 +120,7 @@ func (w *workItem) retryLaterButStayInBatch(err error) {
 func requeueUnanswered(items []*workItem, why string) {
 	for _, w := range items {
 		w.finish(why)
-		w.requeue.withoutOwnBackoff = true
+		w.requeue.retryImmediately = true
 	}
 }
 
@@ -142,7 +145,7 @@ func (r *reconciliation) requeue(b batch.Batch[key]) {
 
 func (r *reconciliation) requeueItem(w *workItem) {
 	switch {
-	case w.requeue.retry, w.requeue.retryAfterStatusWrite:
+	case w.requeue.retry, w.requeue.retryAndUpdateConditions:
 		r.queue.Retry(w.key(), w.priority, w.requeue.minWait)
 		if !w.requeue.awaitsKafka {
 			// This retry is not caused by Kafka, so restart the time for which the resource counts as failing (see
@@ -150,7 +153,7 @@ func (r *reconciliation) requeueItem(w *workItem) {
 			r.queue.ResetFailing(w.key())
 		}
 		return
-	case w.requeue.withoutOwnBackoff:
+	case w.requeue.retryImmediately:
 		r.queue.Add(w.priority, w.key())
 		return
 	case w.requeue.delay > 0:

@@ -12,7 +12,7 @@ import (
 // decideStatuses decides the status of each reconciled resource.
 func (r *reconciliation) decideStatuses(ctx context.Context) {
 	for _, w := range r.items {
-		if w.decision.Action != topicplan.Reconcile || w.requeue.skipRestOfBatch {
+		if w.decision.Action != topicplan.Reconcile || w.requeue.skipRemainingSteps {
 			continue
 		}
 		problems, warnings := w.problemsAndWarnings()
@@ -22,7 +22,7 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 			// Any refusal to add partitions is reported below. Forget the refusal, so that the next resync tries again.
 			w.recentWrites.PartitionCountAtRefusal, w.recentWrites.AddPartitionsError = 0, ""
 		}
-		if w.described {
+		if w.existenceKnown {
 			r.saveRecentWrites(w)
 		}
 		if w.requeue.retry && (len(problems) == 0 || w.hasUnconfirmedPartitionRefusal() && isReportedNotReady(w.topic)) {
@@ -32,6 +32,7 @@ func (r *reconciliation) decideStatuses(ctx context.Context) {
 			// Only status.replicasChange is updated, because the next batch needs the ID of a replication factor change that
 			// has just started.
 			if w.managesTopic {
+				// replicasPlan.Next is the new value of status.replicasChange.
 				s := topicplan.StatusWithReplicasChange(w.topic, w.replicasPlan.Next)
 				w.setStatus(s)
 			}
@@ -50,14 +51,14 @@ func (w *workItem) mayRecover(problems []topicplan.Problem) bool {
 	if len(problems) == 0 || problems[0].Reason != apiv1.ReasonKafkaError {
 		return false
 	}
-	// A replication factor change that could not start yet is retried too. w.problems omits that problem, so it is the only
-	// problem if w.problems is empty.
-	return w.requeue.retry || w.requeue.retryAfterStatusWrite || w.managesTopic && len(w.problems()) == 0
+	// The last condition detects a replication factor change that could not start yet, which is retried too. For a managed
+	// topic, that is the only problem that problemsAndWarnings adds to w.recordedProblems().
+	return w.requeue.retry || w.requeue.retryAndUpdateConditions || w.managesTopic && len(w.recordedProblems()) == 0
 }
 
 // problemsAndWarnings returns the problems that keep the resource from being ready, and its warnings.
 func (w *workItem) problemsAndWarnings() (problems, warnings []topicplan.Problem) {
-	problems, warnings = w.problems(), w.plan.Warnings
+	problems, warnings = w.recordedProblems(), w.plan.Warnings
 	if w.observed != nil && !w.managesTopic {
 		if len(problems) == 0 && w.recreatedWarning != nil {
 			problems = append(problems, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: w.requeue.reason})
@@ -80,7 +81,9 @@ func (w *workItem) problemsAndWarnings() (problems, warnings []topicplan.Problem
 // partition with the fewest replicas.
 func (r *reconciliation) statusInput(w *workItem) topicplan.StatusInput {
 	if w.observed == nil {
-		return topicplan.StatusInput{Known: w.described, PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}
+		// If Kafka has answered that the topic does not exist, Known is true. If the topic could not be described, Known is
+		// false, and the status keeps its old partition and replica counts.
+		return topicplan.StatusInput{Known: w.existenceKnown, PersistentWarnings: topicplan.PersistentWarnings(w.topic, r.now)}
 	}
 	input := topicplan.StatusInput{
 		Known: true, Partitions: int64(w.observed.Partitions),
@@ -112,7 +115,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context) {
 	})
 	for _, w := range items {
 		// After a successful write, w.topic is the API server's response. If its status differs, the CRD has pruned a field.
-		if !w.requeue.skipRestOfBatch && !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
+		if !w.requeue.skipRemainingSteps && !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
 			r.config.Schema.Recheck()
 			return
 		}

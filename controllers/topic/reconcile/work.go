@@ -30,15 +30,15 @@ type reconciliation struct {
 	cluster connection.Cluster
 	kafka   connection.Admin
 	// engine changes replication factors. It is nil if they cannot be changed in this cluster.
-	engine       connection.Engine
-	monitor      Monitor
-	index        *index.Index
-	queue        *batch.Queue[key]
-	recentWrites *recentWrites
-	orphans      *Orphans
-	heartbeat    *batch.Heartbeat
-	now          time.Time
-	items        []*workItem
+	engine        connection.Engine
+	monitor       Monitor
+	index         *index.Index
+	queue         *batch.Queue[key]
+	recentWrites  *recentWrites
+	orphanHandler *Orphans
+	heartbeat     *batch.Heartbeat
+	now           time.Time
+	items         []*workItem
 	// statusFieldsInCRD says which optional status fields the installed CRD has. Only these are written.
 	statusFieldsInCRD topicplan.KeptFields
 	// kafkaAnswered is set once Kafka has answered a call. kafkaUnreachable is set once a call got no answer, and prevents
@@ -69,11 +69,13 @@ type workItem struct {
 	resourceGone, deletionUnconfirmed bool
 	// fromOtherCluster reports that the resource came from another Kafka cluster and has not managed a topic in this cluster yet.
 	fromOtherCluster bool
-	// manager is set if the in-memory index of KafkaTopics lists this resource as the manager of its topic.
-	manager index.Manager
-	// managesTopic reports that the resource manages the observed topic.
+	// managerRecord is what the in-memory index of KafkaTopics remembered when the batch began: that this resource is the
+	// manager of its topic, which is the one KafkaTopic that may change or delete the topic. Otherwise it is the zero value.
+	managerRecord index.Manager
+	// managesTopic is this batch's decision that the resource manages the topic that Kafka has just described or created.
 	managesTopic bool
-	adoption     adoption
+	// adoption tracks how the resource takes over a topic that already exists in Kafka.
+	adoption adoption
 	// protectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic's records; nil if none
 	// does.
 	protectedBy *apiv1.KafkaTopic
@@ -83,9 +85,9 @@ type workItem struct {
 	desired topicplan.Desired
 	// recentWrites has Sluice's recent writes to the topic, which the brokers may not show yet.
 	recentWrites topicplan.RecentWrites
-	// described is set once Kafka has described the topic or said that it does not exist. In the latter case, observed is nil.
-	described bool
-	observed  *topicplan.Observed
+	// existenceKnown is set once Kafka has described the topic or said that it does not exist. In the latter case, observed is nil.
+	existenceKnown bool
+	observed       *topicplan.Observed
 	// configEntries are the topic's configs as Kafka described them. appliedOps are the changes that Kafka has accepted since.
 	configEntries map[string]kafka.ConfigEntry
 	appliedOps    []topicplan.ConfigOp
@@ -118,8 +120,8 @@ type permanentErrors struct {
 	config                      []topicplan.Problem
 }
 
-// problems returns the resource's problems in the order of the status message: topic, configs, partitions, replicas.
-func (w *workItem) problems() []topicplan.Problem {
+// recordedProblems returns the resource's problems in the order of the status message: topic, configs, partitions, replicas.
+func (w *workItem) recordedProblems() []topicplan.Problem {
 	var list []topicplan.Problem
 	add := func(problems ...*topicplan.Problem) {
 		for _, p := range problems {
@@ -140,7 +142,9 @@ func (w *workItem) key() key { return client.ObjectKeyFromObject(w.topic) }
 
 // managedTopicID returns the ID of the topic that the resource manages, or "" if it is unknown. The index is preferred, because the
 // status may lag behind.
-func (w *workItem) managedTopicID() string { return cmp.Or(w.manager.TopicID, w.topic.Status.TopicID) }
+func (w *workItem) managedTopicID() string {
+	return cmp.Or(w.managerRecord.TopicID, w.topic.Status.TopicID)
+}
 
 // newReconciliation returns the initial state of a batch, with a work item for each subject (a KafkaTopic and what the index
 // knows about it).
@@ -157,13 +161,13 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 			buffers: w.buffers,
 			topic:   s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
 			resourceGone: s.Gone, deletionUnconfirmed: s.Unconfirmed, fromOtherCluster: s.Moved,
-			manager: s.Manager, protectedBy: s.ProtectedBy,
+			managerRecord: s.Manager, protectedBy: s.ProtectedBy,
 		}
 		state.items = append(state.items, w)
 	}
 	for _, w := range state.items {
 		w.recentWrites = r.recentWrites.load(w.name, w.topic, state.now)
-		w.replicasPlan.Next = w.recentWrites.CurrentReplicasChange(w.topic) // unchanged unless decideReplicas replaces it
+		w.replicasPlan.Next = w.recentWrites.CurrentReplicasChange(w.topic) // unchanged unless planReplicationFactor replaces it
 	}
 	return state
 }
@@ -198,11 +202,11 @@ func (r *reconciliation) recycleWorkItems() {
 	}
 }
 
-// activeItemsWithAction iterates over the work items with the given action that the batch does not skip yet.
+// activeItemsWithAction iterates over the work items with the given action, except those marked with skipRemainingSteps.
 func (r *reconciliation) activeItemsWithAction(action topicplan.Action) iter.Seq[*workItem] {
 	return func(yield func(*workItem) bool) {
 		for _, w := range r.items {
-			if w.decision.Action == action && !w.requeue.skipRestOfBatch && !yield(w) {
+			if w.decision.Action == action && !w.requeue.skipRemainingSteps && !yield(w) {
 				return
 			}
 		}
@@ -247,12 +251,13 @@ type Monitor interface {
 	ReplicasChanging()
 }
 
-// selectDescribedByKafka returns the unfinished work items whose topics Kafka has described, and for which matches returns true.
-// If Kafka is unreachable, it queues these items again instead and returns nil.
-func (r *reconciliation) selectDescribedByKafka(matches func(*workItem) bool) []*workItem {
+// selectOrRequeue returns the work items for which matches returns true. It considers only items that have the action Reconcile,
+// that no earlier step has marked with skipRemainingSteps, and for which Kafka has answered whether the topic exists. If Kafka
+// is unreachable, it queues the matching items again and returns nil.
+func (r *reconciliation) selectOrRequeue(matches func(*workItem) bool) []*workItem {
 	var list []*workItem
 	for w := range r.activeItemsWithAction(topicplan.Reconcile) {
-		if w.described && matches(w) {
+		if w.existenceKnown && matches(w) {
 			list = append(list, w)
 		}
 	}
@@ -263,9 +268,9 @@ func (r *reconciliation) selectDescribedByKafka(matches func(*workItem) bool) []
 	return list
 }
 
-// selectManaged is like selectDescribedByKafka, but returns only resources that manage their topics and may therefore change them.
+// selectManaged is like selectOrRequeue, but returns only resources that manage their topics and may therefore change them.
 func (r *reconciliation) selectManaged(matches func(*workItem) bool) []*workItem {
-	return r.selectDescribedByKafka(func(w *workItem) bool { return w.managesTopic && matches(w) })
+	return r.selectOrRequeue(func(w *workItem) bool { return w.managesTopic && matches(w) })
 }
 
 // unsupportedAsTopicErrors converts an "unsupported version" error of a whole call into an error for each topic, because it is
@@ -287,12 +292,12 @@ func unsupportedAsTopicErrors[T any](items []*workItem, answers map[string]T, er
 func (r *reconciliation) topicErrors(ctx context.Context, items []*workItem, operation string,
 	answers map[string]error, err error) (map[string]error, bool) {
 	answers, err = unsupportedAsTopicErrors(items, answers, err, func(err error) error { return err })
-	return answers, r.checkChangeCall(ctx, items, operation, err)
+	return answers, r.changeSucceededOrRequeue(ctx, items, operation, err)
 }
 
-// checkReadCall handles the error of a call that only reads from Kafka, and reports whether the call succeeded. After a failure
-// nothing is known about any topic, so the batch makes no further call.
-func (r *reconciliation) checkReadCall(ctx context.Context, items []*workItem, err error) bool {
+// readSucceededOrRequeue handles the error of a call that only reads from Kafka, and reports whether the call succeeded. After a
+// failure, it queues the items again. Nothing is known about any topic in that case, so the batch makes no further call.
+func (r *reconciliation) readSucceededOrRequeue(ctx context.Context, items []*workItem, err error) bool {
 	r.heartbeat.Beat()
 	if err == nil {
 		r.kafkaAnswered = true
@@ -303,9 +308,9 @@ func (r *reconciliation) checkReadCall(ctx context.Context, items []*workItem, e
 	return false
 }
 
-// checkChangeCall handles the error of a call that changes topics, and reports whether the call succeeded. A failed call may
-// still have been applied, so its topics are queued to be described again.
-func (r *reconciliation) checkChangeCall(ctx context.Context, items []*workItem, operation string, err error) bool {
+// changeSucceededOrRequeue handles the error of a call that changes topics, and reports whether the call succeeded. A failed
+// call may still have been applied, so its topics are queued to be described again.
+func (r *reconciliation) changeSucceededOrRequeue(ctx context.Context, items []*workItem, operation string, err error) bool {
 	r.heartbeat.Beat()
 	if err == nil {
 		r.kafkaAnswered = true
@@ -323,7 +328,7 @@ func (r *reconciliation) checkChangeCall(ctx context.Context, items []*workItem,
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change topics: trying again", "topics", len(items))
 	}
 	for _, w := range items {
-		w.retryLaterButStayInBatch(err)
+		w.scheduleRetryAndContinue(err)
 	}
 	return false
 }

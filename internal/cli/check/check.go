@@ -200,12 +200,14 @@ func evaluateCluster(fullCluster *health.Cluster, isExcluded func(topic string) 
 	}
 	report := cluster.Judge()
 	if opts.isStopCheck() {
+		// Without simulates one outage, in which the rack and the nodes stop together, and returns what would break.
 		outage := cluster.Without(opts.WithoutRack, opts.WithoutBrokers...)
 		r.SimulatedOutages = []health.Outage{outage}
 		// General risks do not matter for stopping these nodes, and unreadable data matters only if it could affect this outage.
 		report.Risks = nil
 		report.Unknown = cluster.UnknownFor(outage)
 	} else {
+		// WithoutEach simulates one outage for each running broker and, if there are several racks, one for each rack.
 		r.SimulatedOutages = cluster.WithoutEach()
 	}
 	advice := newAdvisor(fullCluster, opts)

@@ -33,8 +33,10 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 // validation continues without the schema.
 func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
 	if c.schemas == nil && c.schemasErr == nil {
-		const noPreviousLocation = "" // there is no earlier download to compare with
-		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), noPreviousLocation)
+		// served.Read downloads the OpenAPI document that the API server serves for Strimzi's API group. Given the URL of an
+		// earlier download, it would skip an unchanged document. This is the first download, so there is no such URL.
+		const noEarlierURL = ""
+		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), noEarlierURL)
 	}
 	var schema fields.Schema
 	err := c.schemasErr

@@ -142,6 +142,8 @@ func (c *Command) warnAboutObstacles(ctx context.Context, p *proposal.Proposal) 
 	if !isDrain(p.Operation) && p.Operation.Mode != placement.DemoteBrokers {
 		return nil
 	}
+	// Use the rules of the final goal check: a removed broker can count as empty even if one of its log directories is offline.
+	// Such a directory is no obstacle, because users also drain a broker to replace the replicas on a failed disk.
 	obstacles := goal.Check(ctx, c.Kafka, goalAllowingOfflineDirs(p)).Obstacles
 	if c.warn(obstacles); len(obstacles) > 0 {
 		return ErrIncomplete

@@ -211,6 +211,7 @@ func (r *execution) reportEnd(result moves.Result) error {
 		r.say("%s left out, because the plan no longer applies to them:", words.Count(p.Skipped, "partition"))
 		fmt.Fprint(r.Console.Err, proposal.Reasons(p.SkippedSteps))
 	}
+	// p.Warnings describes what the execution has left behind in Kafka, such as throttles or reassignments in flight.
 	r.warn(p.Warnings)
 	summary := describeFinalProgress(p)
 	if r.onlyChangesLeaders() {
@@ -219,6 +220,7 @@ func (r *execution) reportEnd(result moves.Result) error {
 	switch {
 	case p.State == executor.Failed:
 		r.say("Failed: %s", summary)
+		// If something was left behind, the same command has to be able to resume the plan. p.Note is the cause of the failure.
 		r.resumable = len(p.Warnings) > 0 && !r.Options.Stop
 		return fmt.Errorf("%s; fix that, then run the same command again", p.Note)
 	case r.stoppedForConflict:
@@ -258,6 +260,7 @@ func (r *execution) reportEnd(result moves.Result) error {
 
 func describeFinalProgress(p executor.Progress) string {
 	text := fmt.Sprintf("%d of %s moved", p.Finished, words.Count(p.Partitions, "partition"))
+	// Throttles that could not be restored would be listed in p.Warnings.
 	if len(p.Warnings) == 0 {
 		text += ", and the throttles are as they were before"
 	}

@@ -21,7 +21,8 @@ import (
 // demotionChange returns the brokers that an operation demotes (demoted is true) or promotes (demoted is false). It returns no
 // brokers for other operations.
 func demotionChange(op placement.Operation) (brokers []int32, demoted bool) {
-	// --leaders-only passes this check too, but it names no brokers.
+	// OnlyReorders is true for the modes that only reorder replica lists to change the preferred leaders: --demote-brokers,
+	// --promote-brokers and --leaders-only. With --leaders-only, op.Brokers is empty, so no brokers are returned.
 	if !op.Mode.OnlyReorders() {
 		return nil, false
 	}

@@ -47,16 +47,17 @@ func (c *Command) countCopiesToRemovedBrokers(s *proposal.Snapshot) (n int) {
 // The work is done by an executor, the component that normally runs a plan. It adopts the reassignments as if it had started
 // them, and is told to stop at once. This reuses the executor's safety checks, so no replica that is still needed is deleted.
 func (c *Command) cancelReplacedReassignments(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
-	// RunIteration runs one iteration of the executor, and tracker.Move calls it once. With Stop set, an iteration cancels reassignments
-	// instead of starting them.
+	// The executor works in iterations, and its method Turn runs one iteration. Each pass of the loop below runs one iteration
+	// through run.Move, which also reports the resulting state. With Stop set, an iteration cancels reassignments instead of
+	// starting them.
 	engine := moves.Engine{RunIteration: executor.New(c.Kafka, executor.Adopt(c.latestSnapshot, p), c.Clock).Turn}
-	tracker := moves.NewRun(moves.CLIRebalance, c.Clock)
+	run := moves.NewRun(moves.CLIRebalance, c.Clock)
 	c.say("Canceling %s.", words.Count(len(p.ReassignmentsToCancel), "reassignment"))
 	for {
 		// Brokers that are down and being removed will not return (LostBrokers), so a cancellation does not wait for their replicas to
 		// be in sync. Canceling is cleanup, so it continues after the first Ctrl-C. Only the second Ctrl-C, which cancels the
 		// context c.ExitNowCtx, ends it.
-		result := tracker.Move(c.ExitNowCtx, engine, executor.Settings{Stop: true, LostBrokers: before.Down(p.Operation.Brokers)})
+		result := run.Move(c.ExitNowCtx, engine, executor.Settings{Stop: true, LostBrokers: before.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)
 		}
@@ -81,7 +82,9 @@ func (c *Command) cancelReplacedReassignments(ctx context.Context, before *propo
 	return nil
 }
 
-// cancellationTimeout is how long Kafka may keep reporting a canceled reassignment before the command gives up.
+// cancellationTimeout is how long Kafka may keep reporting a canceled reassignment before the command gives up. It reuses the
+// time for which the command watches for other tools that move replicas: maxGapBetweenMoves, the longest pause between two
+// reassignments of a running rebalance.
 const cancellationTimeout = maxGapBetweenMoves
 
 // awaitCancellations waits until Kafka no longer reports any of the canceled reassignments, and returns the snapshot that shows

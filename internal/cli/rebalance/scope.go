@@ -142,6 +142,7 @@ func checkScope(s *proposal.Snapshot, op placement.Operation) error {
 func checkEntriesMatchTopics(flag string, entries, topics []string) error {
 	for _, entry := range entries {
 		if !placement.IsTopicName(entry) {
+			// placement.ParseTopics, unlike ParseTopics above, compiles one regular expression into a predicate for topic names.
 			if matches, err := placement.ParseTopics(entry); err != nil || !slices.ContainsFunc(topics, matches) {
 				return fmt.Errorf("%s: no topic that this user may describe matches %s: correct the regular expression, which has to match the whole name", flag, words.Quote(entry))
 			}

@@ -72,22 +72,22 @@ func (c *cluster) addScaling(r *ClusterReport) {
 //   - Scale-down: a leaving broker is still in the list. The operator removes a leaving broker from the list as soon as it sees
 //     the scale-down, unless the automatic emptying of brokers is turned off.
 func (c *cluster) hasUnhandledScaling(record strimziscaling.Record) bool {
-	pools := c.StrimziScaling(record.KnownBrokers)
+	scaling := c.StrimziScaling(record.KnownBrokers)
 	isIdleOrReady := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
-	// pools.Leaving and pools.AwaitingReplicas are the IDs of removed and of new brokers. IsModeOff tells whether automatic rebalancing is
-	// turned off for a mode.
-	hasUnhandledScaleDown := !pools.IsModeOff(apiv1.ModeRemoveBrokers) && len(brokerids.Intersection(pools.Leaving, record.KnownBrokers)) > 0
-	return isIdleOrReady && (len(pools.AwaitingReplicas) > 0 || hasUnhandledScaleDown)
+	// scaling.Leaving has the IDs of the brokers that are being removed, and scaling.AwaitingReplicas those of the new brokers.
+	// IsModeOff tells whether automatic rebalancing is turned off for a mode.
+	hasUnhandledScaleDown := !scaling.IsModeOff(apiv1.ModeRemoveBrokers) && len(brokerids.Intersection(scaling.Leaving, record.KnownBrokers)) > 0
+	return isIdleOrReady && (len(scaling.AwaitingReplicas) > 0 || hasUnhandledScaleDown)
 }
 
 // describePendingScaling names the brokers that the node pools are removing or adding, as a prefix for a message. It returns an
 // empty string if no node pool is being scaled.
 func (c *cluster) describePendingScaling(record strimziscaling.Record) string {
-	switch pools := c.StrimziScaling(record.KnownBrokers); {
-	case len(pools.Leaving) > 0:
-		return autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: pools.Leaving}.String() + ": "
-	case len(pools.AwaitingReplicas) > 0:
-		return autorebalance.Operation{Mode: apiv1.ModeAddBrokers, Brokers: pools.AwaitingReplicas}.String() + ": "
+	switch scaling := c.StrimziScaling(record.KnownBrokers); {
+	case len(scaling.Leaving) > 0:
+		return autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: scaling.Leaving}.String() + ": "
+	case len(scaling.AwaitingReplicas) > 0:
+		return autorebalance.Operation{Mode: apiv1.ModeAddBrokers, Brokers: scaling.AwaitingReplicas}.String() + ": "
 	}
 	return ""
 }

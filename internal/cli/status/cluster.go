@@ -66,8 +66,9 @@ func (c *cluster) runBy() string {
 		return runByStrimzi
 	case c.Kafka.HandedOver():
 		return runBySluice
-	// An operator has written a status, and the Kafka lacks the annotation that lets Sluice run it. Assume Strimzi if the
-	// StrimziPodSets could not be read (ObservedAt is zero), or if the cluster is so new that they may not exist yet.
+	// An operator has written a status, and the Kafka lacks the annotation that lets Sluice run it. c.ObservedAt is the time at
+	// which the StrimziPodSets were listed, and is zero if that request failed. Assume Strimzi after such a failure, or if the
+	// cluster is so new that its StrimziPodSets may not exist yet.
 	case len(c.Kafka.Status.Conditions) > 0 && (c.ObservedAt.IsZero() || c.Kafka.Status.ClusterID == ""):
 		return runByStrimzi
 	}

@@ -46,8 +46,9 @@ type input struct {
 type cluster struct {
 	// kubectl holds the namespace, and builds the commands that the report suggests.
 	kubectl
-	// Policy decides who may move replicas. Its inputs are promoted fields: c.Kafka, c.Pools and c.PodSets. Policy.Kafka is
-	// nil if the Kafka does not exist or could not be read.
+	// Policy decides who may move replicas. Its inputs are promoted fields: c.Kafka, c.Pools, c.PodSets, and c.ObservedAt, which
+	// is when the StrimziPodSets were listed, or zero if that failed. Policy.Kafka is nil if the Kafka does not exist or could
+	// not be read.
 	moves.Policy
 	name string
 	// operator is the Sluice installation that watches the namespace, or nil if none was found. noOperator is true if it is
@@ -65,9 +66,9 @@ type cluster struct {
 	// exist, and are used to suggest the correct label.
 	otherKafkaNames []string
 
-	// readAt is when the pods were read, by the clock of the API server.
-	readAt time.Time
-	pods   kafkaPods
+	// podsReadAt is when the pods were read, by the clock of the API server.
+	podsReadAt time.Time
+	pods       kafkaPods
 	// unexplainedPods are the pods that are down for no known cause. Known causes are a failed Kubernetes Node, a volume that
 	// blocks scheduling, and a finalizer.
 	unexplainedPods []downPod
@@ -86,7 +87,7 @@ func gather(ctx context.Context, api Kubernetes, opts Options) (*input, error) {
 	var kafkas apiv1.KafkaList
 	q := Query{Resource: "kafkas", Namespace: opts.Namespace}
 	err := api.List(ctx, q, &kafkas)
-	if in.kafkasWereRead = r.recordResult("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
+	if in.kafkasWereRead = r.answeredOrRecordFailure("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
 		return nil, err
 	}
 	in.readOperators(ctx, r)
@@ -194,7 +195,7 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 		// ObservedAt is when the StrimziPodSets were read. It stays zero after a failure, so that an empty list is not trusted.
 		c.ObservedAt = r.api.Now()
 	}
-	c.readAt = r.api.Now()
+	c.podsReadAt = r.api.Now()
 	c.readPods(ctx, r)
 	c.readServicesAndQuotas(ctx, r)
 	names := []string{health.ConfigMapName(c.name), strimziscaling.ConfigMapName(c.name), leadership.ConfigMapName(c.name)}
@@ -256,7 +257,7 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 	if expected := cmp.Or(namespace, defaultOperatorNamespace); errors.Is(failures[expected], ErrForbidden) {
 		namespace, in.forbiddenNamespace = expected, expected
 	}
-	r.recordResult("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
+	r.answeredOrRecordFailure("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
 }
 
 // readDetails reads the operator's leader Lease, its webhook configurations, the endpoints of the webhooks, and its pods.

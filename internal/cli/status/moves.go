@@ -118,7 +118,8 @@ func (c *cluster) addDemotionAndLeaderBalancing(r *ClusterReport) {
 		case leadership.ChangingLeaders:
 			r.Moving = append(r.Moving, item)
 		case leadership.Waiting, leadership.Incomplete, leadership.Uneven:
-			// Ask what keeps Sluice from changing leaders, such as a pause annotation. The check for demotions serves both items.
+			// Ask what keeps Sluice from changing leaders, such as a pause annotation. Blocker applies the same rules to
+			// demotions and to leader balancing, so moves.Demotion is the right argument for either item.
 			item.Next = c.stepsToResumeMoves(c.Blocker(moves.Demotion))
 			r.Waiting = append(r.Waiting, item)
 		case leadership.Demoted:

@@ -130,10 +130,10 @@ func (c *cluster) addPodDownCauses(r *ClusterReport) {
 
 func (c *cluster) causeOf(pod downPod) cause {
 	linkToGuides := c.runBy() == runBySluice // the recovery guide covers only pods that Sluice runs
-	if found := c.machineCause(pod, c.readAt, linkToGuides); found.key != "" {
+	if found := c.machineCause(pod, c.podsReadAt, linkToGuides); found.key != "" {
 		return found
 	}
-	if isStuckTerminating(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
+	if isStuckTerminating(pod.Pod, c.podsReadAt) && len(pod.Finalizers) > 0 {
 		item := c.deletionItem("Pod", pod)
 		return cause{Item: item, key: item.Object}
 	}

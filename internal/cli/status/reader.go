@@ -58,9 +58,9 @@ type reader struct {
 // absence should not make the output say "This status is incomplete".
 func (r *reader) ignoringFailures() *reader { return &reader{api: r.api} }
 
-// recordResult reports whether a request gave a definite answer, which is either success or "not found". For any other error, it
-// adds the request to r.failedRequests.
-func (r *reader) recordResult(verb string, q Query, err error) bool {
+// answeredOrRecordFailure returns true if a request gave a definite answer, which is either success or "not found". For any
+// other error, it adds the request to r.failedRequests and returns false.
+func (r *reader) answeredOrRecordFailure(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {
 		return true
 	}
@@ -75,7 +75,7 @@ func (r *reader) recordResult(verb string, q Query, err error) bool {
 }
 
 func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bool) {
-	return r.recordResult("list", q, r.api.List(ctx, q, into))
+	return r.answeredOrRecordFailure("list", q, r.api.List(ctx, q, into))
 }
 
 // get reads one object. If the object does not exist, the result is a known value that is nil. If the request fails, the result
@@ -88,7 +88,7 @@ func get[T any, P interface {
 	switch err := r.api.Get(ctx, q, o); {
 	case err == nil:
 		return observed.Known(o)
-	case r.recordResult("get", q, err):
+	case r.answeredOrRecordFailure("get", q, err): // the answer was "not found"
 		return observed.Known[P](nil)
 	default:
 		return observed.Unknown[P](err)

@@ -45,7 +45,8 @@ func (c *cluster) volumeCause(pod downPod) cause {
 		item.Next = []Step{c.clusterScopedStep("Check that the machine is ready, is not cordoned, and has room:", "describe", "node", m.name)}
 		return cause{Item: item, key: item.Object}
 	}
-	// No single Node is known, but the scheduler's message may still blame the node affinity of a bound volume.
+	// No single Node is known, but the scheduler's message may still blame the node affinity of a bound volume. IsTiedByVolume
+	// reports whether the message does, which means that the pod can run only on the Nodes that can reach the volume.
 	pvcs := stuckpod.PVCs(pod.Pod, c.pods.pvcs)
 	i := slices.IndexFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return pvc.Spec.VolumeName != "" })
 	if i < 0 || !stuckpod.IsTiedByVolume(pod.Pod) {

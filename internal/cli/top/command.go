@@ -104,12 +104,13 @@ func (c Command) measure(ctx context.Context) (sample, error) {
 	if err := c.checkFilters(ctx); err != nil {
 		return sample{}, err
 	}
-	s, err := traffic.SampleWindow(ctx, c.Kafka,
+	sampler, err := traffic.SampleWindow(ctx, c.Kafka,
 		traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.printProgress)})
 	if err != nil {
 		return sample{}, err
 	}
-	return c.newObserver().observe(ctx, s), nil
+	// The sampler holds only raw readings, such as offsets and log sizes. Turn them into a report with rates and a main finding.
+	return c.newObserver().buildSample(ctx, sampler), nil
 }
 
 // checkFilters returns an error if --broker or --topic names something that does not exist. A typo would otherwise look like an

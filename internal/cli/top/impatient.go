@@ -46,7 +46,8 @@ func (c *impatientClient) Partitions(ctx context.Context) ([]observed.Partition,
 	})
 }
 
-// Storage returns the topic configs that make brokers store records differently from how they were produced.
+// Storage returns the compaction and compression configs of topics. These configs make brokers store records differently from
+// how they were produced.
 func (c *impatientClient) Storage(ctx context.Context, topics []string) (map[string]observed.CompactionAndCompression, error) {
 	return firstAnswer(ctx, c.retryDelay(), func(ctx context.Context) (map[string]observed.CompactionAndCompression, error) {
 		return c.Client.Storage(ctx, topics)

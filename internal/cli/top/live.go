@@ -65,7 +65,7 @@ func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
 		if err := sampler.Sample(ctx); err != nil {
 			show(sample{err: err})
 		} else {
-			show(o.observe(ctx, sampler))
+			show(o.buildSample(ctx, sampler))
 		}
 	}
 }

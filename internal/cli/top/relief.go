@@ -24,8 +24,8 @@ const (
 	cacheLifetimeFactor = 10
 )
 
-// cachedRebalance caches the last result of findHelpfulRebalance, together with its inputs and its expiry time.
-type cachedRebalance struct {
+// rebalanceSuggestion caches the last result of findHelpfulRebalance, together with its inputs and its expiry time.
+type rebalanceSuggestion struct {
 	op            placement.Operation
 	busiestBroker int32
 	demoted       []int32
@@ -38,16 +38,17 @@ type cachedRebalance struct {
 func (o *observer) findHelpfulRebalanceCached(a *traffic.Activity, clusterReport *Report, mean float64) placement.Operation {
 	var demoted []int32
 	for _, b := range a.Registration.Brokers {
-		if o.defaultConfig.Demotes(b.ID) {
+		// `sluice rebalance --demote-brokers` records each demoted broker in Kafka's cluster-wide broker config.
+		if o.clusterWideConfig.Demotes(b.ID) {
 			demoted = append(demoted, b.ID)
 		}
 	}
 	began, busiestBroker := o.Clock.Now(), clusterReport.Brokers[0].ID
-	if last := o.lastHelpfulRebalance; last.busiestBroker != busiestBroker || !slices.Equal(last.demoted, demoted) || !began.Before(last.expiresAt) {
+	if last := o.cachedSuggestion; last.busiestBroker != busiestBroker || !slices.Equal(last.demoted, demoted) || !began.Before(last.expiresAt) {
 		op := findHelpfulRebalance(a, clusterReport, demoted, mean)
-		o.lastHelpfulRebalance = cachedRebalance{op, busiestBroker, demoted, began.Add(cacheLifetimeFactor * o.Clock.Since(began))}
+		o.cachedSuggestion = rebalanceSuggestion{op, busiestBroker, demoted, began.Add(cacheLifetimeFactor * o.Clock.Since(began))}
 	}
-	return o.lastHelpfulRebalance.op
+	return o.cachedSuggestion.op
 }
 
 // findHelpfulRebalance returns the cheapest rebalance operation that lowers the traffic of the busiest broker enough, or the zero
@@ -62,6 +63,9 @@ func findHelpfulRebalance(a *traffic.Activity, clusterReport *Report, demoted []
 	partitions := make([]placement.Partition, len(a.Partitions))
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
+		// p.Size is the size of the log, and becomes the field Bytes. p.Bytes is a rate: the bytes per second that producers
+		// write. p.SteadyOut is the rate of the regular consumers: p.Bytes for each consumer group that reads the partition
+		// regularly.
 		partitions[i] = placement.Partition{
 			Topic: p.Topic, ID: p.Partition, Replicas: p.Replicas, Leader: p.Leader, InSync: p.InSync, Bytes: p.Size, BytesIn: p.Bytes, BytesOut: p.SteadyOut,
 		}
@@ -77,7 +81,7 @@ func findHelpfulRebalance(a *traffic.Activity, clusterReport *Report, demoted []
 			continue // `sluice rebalance` would fail to plan this operation too
 		}
 		peak := peakTrafficAfter(plan, a, clusterReport)
-		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-minPeakReduction)*clusterReport.Brokers[0].totalBytes() {
+		if peak < hotRatio*mean || op.Mode == placement.Full && peak < (1-minPeakReduction)*clusterReport.Brokers[0].totalByteRate() {
 			return op
 		}
 	}
@@ -93,14 +97,16 @@ func peakTrafficAfter(plan placement.Plan, a *traffic.Activity, clusterReport *R
 	changeByBroker := map[int32]float64{}
 	// addTraffic adds a partition's traffic to the given replicas if sign is 1, and subtracts it if sign is -1.
 	addTraffic := func(p *traffic.PartitionActivity, replicas []int32, leader int32, sign float64) {
-		out := p.SteadyOut
+		consumerRate := p.SteadyOut
 		for _, read := range p.Reads {
-			if read.Broker != p.Leader { // fetches from a follower do not move with the leadership
-				out = max(0, out-p.Bytes)
+			// If a group fetches from a follower, its traffic does not move with the leadership. Subtract that group's share,
+			// which equals the produce rate p.Bytes.
+			if read.Broker != p.Leader {
+				consumerRate = max(0, consumerRate-p.Bytes)
 			}
 		}
 		for _, id := range replicas {
-			t := placement.ReplicaTraffic(p.Bytes, out, len(replicas), id == leader)
+			t := placement.ReplicaTraffic(p.Bytes, consumerRate, len(replicas), id == leader)
 			changeByBroker[id] += sign * (t.In + t.Out)
 		}
 	}
@@ -117,7 +123,7 @@ func peakTrafficAfter(plan placement.Plan, a *traffic.Activity, clusterReport *R
 		}
 	}
 	for _, b := range clusterReport.Brokers {
-		peak = max(peak, b.totalBytes()+changeByBroker[b.ID])
+		peak = max(peak, b.totalByteRate()+changeByBroker[b.ID])
 	}
 	return peak
 }

@@ -53,8 +53,8 @@ type Total struct {
 }
 
 // Marks lists the reasons why the figures in a row are uncertain, for example that a broker did not answer. The output marks such
-// a row with a question mark. Each reason comes from a measurement's Doubt, and is explained to the user by the entry of
-// Report.BlindSpots that has the same Reason.
+// a row with a question mark. Package traffic supplies the reasons as strings, in the field Doubt of a measurement. The entry of
+// Report.BlindSpots that has the same Reason explains a reason to the user.
 type Marks []string
 
 func (m *Marks) add(reasons ...string) {
@@ -132,12 +132,12 @@ type Member struct {
 	Consumption
 }
 
-func (r Rate) totalBytes() float64        { return r.BytesIn + r.BytesOut }
-func (b Broker) totalBytes() float64      { return b.In + b.Out }
-func (c Consumption) totalBytes() float64 { return c.BytesOut }
+func (r Rate) totalByteRate() float64        { return r.BytesIn + r.BytesOut }
+func (b Broker) totalByteRate() float64      { return b.In + b.Out }
+func (c Consumption) totalByteRate() float64 { return c.BytesOut }
 
-func sortByTraffic[T interface{ totalBytes() float64 }](all []T) {
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.totalBytes(), a.totalBytes()) })
+func sortByTraffic[T interface{ totalByteRate() float64 }](all []T) {
+	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.totalByteRate(), a.totalByteRate()) })
 }
 
 // withRowLimit returns a copy of the report with at most limit topics, partitions and groups each. A limit of 0 keeps all of them.

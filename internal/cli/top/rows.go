@@ -54,7 +54,7 @@ func (r *Report) brokerList() list {
 		} else if b.Demoted {
 			name += " (demoted)"
 		}
-		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.totalBytes(), b.Marks})
+		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.totalByteRate(), b.Marks})
 	}
 	return l
 }
@@ -62,7 +62,7 @@ func (r *Report) brokerList() list {
 func (r *Report) topicList() list {
 	l := list{title: "TOPIC", columns: []column{partitionsColumn, bytesInColumn, bytesOutColumn, recordsColumn, lagColumn}}
 	for _, t := range r.Topics {
-		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.totalBytes(), t.Marks})
+		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.totalByteRate(), t.Marks})
 	}
 	return l
 }
@@ -72,7 +72,7 @@ func (r *Report) partitionList() list {
 		rows: make([]row, 0, len(r.Partitions))}
 	for _, p := range r.Partitions {
 		id := idText(p.Partition)
-		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.totalBytes(), p.Marks})
+		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.totalByteRate(), p.Marks})
 	}
 	return l
 }

@@ -16,9 +16,9 @@ type sample struct {
 	// activity is the measured traffic. It is nil if the round has failed or has not produced figures yet. The live view then
 	// keeps its previous figures.
 	activity *traffic.Activity
-	// defaultConfig is Kafka's cluster-wide broker config, in which `sluice rebalance --demote-brokers` records the demoted
+	// clusterWideConfig is Kafka's cluster-wide broker config, in which `sluice rebalance --demote-brokers` records the demoted
 	// brokers, which should lead no partitions.
-	defaultConfig observed.Config
+	clusterWideConfig observed.Config
 	// clusterReport is the report for the whole cluster, without filters. It includes the verdict, which is the main finding.
 	clusterReport *Report
 	err           error
@@ -29,7 +29,7 @@ func (s sample) report(selection scope) *Report {
 	if selection == s.clusterReport.scope {
 		return s.clusterReport
 	}
-	r := newReport(s.activity, s.defaultConfig, selection)
+	r := newReport(s.activity, s.clusterWideConfig, selection)
 	r.Verdict = s.clusterReport.Verdict
 	return r
 }
@@ -42,9 +42,9 @@ const configReadInterval, deniedConfigReadInterval = 5 * time.Second, 15 * time.
 // which kind of rebalance would relieve the busiest broker.
 type observer struct {
 	Command
-	defaultConfig        observed.Config
-	nextConfigRead       time.Time
-	lastHelpfulRebalance cachedRebalance
+	clusterWideConfig observed.Config
+	nextConfigRead    time.Time
+	cachedSuggestion  rebalanceSuggestion
 }
 
 func (c Command) newObserver() *observer {
@@ -54,29 +54,29 @@ func (c Command) newObserver() *observer {
 	return &observer{Command: c}
 }
 
-func (o *observer) observe(ctx context.Context, s *traffic.Sampler) sample {
+func (o *observer) buildSample(ctx context.Context, sampler *traffic.Sampler) sample {
 	// An open transaction can block a consumer group. The sampler records such groups, so that the verdict can name that cause.
-	s.FindOpenTransactions(ctx, o.Kafka)
-	a := s.Activity()
+	sampler.FindOpenTransactions(ctx, o.Kafka)
+	a := sampler.Activity()
 	if a == nil {
 		return sample{}
 	}
-	o.refreshDefaultConfig(ctx, a.Window.To)
-	clusterReport := newReport(a, o.defaultConfig, scope{})
+	o.refreshClusterWideConfig(ctx, a.Window.To)
+	clusterReport := newReport(a, o.clusterWideConfig, scope{})
 	clusterReport.Verdict = o.findVerdict(a, clusterReport)
-	return sample{activity: a, defaultConfig: o.defaultConfig, clusterReport: clusterReport}
+	return sample{activity: a, clusterWideConfig: o.clusterWideConfig, clusterReport: clusterReport}
 }
 
-// refreshDefaultConfig reads the cluster-wide broker config again, if that is due. After an error, the previous config stays in
-// place: the request needs the DESCRIBE_CONFIGS permission, and `sluice top` must also work without that permission.
-func (o *observer) refreshDefaultConfig(ctx context.Context, now time.Time) {
+// refreshClusterWideConfig reads the cluster-wide broker config again, if that is due. After an error, the previous config stays
+// in place: the request needs the DESCRIBE_CONFIGS permission, and `sluice top` must also work without that permission.
+func (o *observer) refreshClusterWideConfig(ctx context.Context, now time.Time) {
 	if now.Before(o.nextConfigRead) {
 		return
 	}
 	o.nextConfigRead = now.Add(configReadInterval)
 	switch config, err := o.Kafka.DefaultConfig(ctx); {
 	case err == nil:
-		o.defaultConfig = config
+		o.clusterWideConfig = config
 	case errors.Is(err, observed.ErrAuthorization):
 		o.nextConfigRead = now.Add(deniedConfigReadInterval)
 	}

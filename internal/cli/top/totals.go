@@ -61,9 +61,9 @@ type totals struct {
 // mark.
 const negligibleMargin = 0.05
 
-// newReport builds the report for the selected scope, and leaves its Verdict empty. defaultConfig is Kafka's cluster-wide broker
-// config, in which `sluice rebalance` records the demoted brokers, which should lead no partitions.
-func newReport(a *traffic.Activity, defaultConfig observed.Config, selection scope) *Report {
+// newReport builds the report for the selected scope, and leaves its Verdict empty. clusterWideConfig is Kafka's cluster-wide
+// broker config, in which `sluice rebalance` records the demoted brokers, which should lead no partitions.
+func newReport(a *traffic.Activity, clusterWideConfig observed.Config, selection scope) *Report {
 	r := &Report{
 		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: selection,
 		Brokers: []Broker{}, Topics: []Topic{}, Partitions: []Partition{}, Groups: []Group{},
@@ -80,7 +80,7 @@ func newReport(a *traffic.Activity, defaultConfig observed.Config, selection sco
 			b.Marks.add(b.consumerTrafficMarks...)
 		}
 		if b.Marks.add(a.BrokerDoubts[b.ID]...); selection.hasBroker(b.ID) {
-			b.Down, b.Demoted = registered.Fenced, defaultConfig.Demotes(b.ID)
+			b.Down, b.Demoted = registered.Fenced, clusterWideConfig.Demotes(b.ID)
 			r.Brokers = append(r.Brokers, *b)
 		}
 	}

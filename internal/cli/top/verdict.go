@@ -140,22 +140,22 @@ func worstStall(a *traffic.Activity) (partition observed.TopicPartition, worst t
 func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Report) Verdict {
 	mean, caveat := 0.0, ""
 	for _, b := range clusterReport.Brokers {
-		if mean += b.totalBytes() / float64(len(clusterReport.Brokers)); len(b.Marks) > 0 {
+		if mean += b.totalByteRate() / float64(len(clusterReport.Brokers)); len(b.Marks) > 0 {
 			caveat = ", but the rows marked with ? may have more traffic than shown"
 		}
 	}
-	if len(clusterReport.Brokers) == 0 || clusterReport.Brokers[0].totalBytes() < quietRate {
+	if len(clusterReport.Brokers) == 0 || clusterReport.Brokers[0].totalByteRate() < quietRate {
 		return newVerdict(Quiet, nil, "There is little traffic%s.", caveat)
 	}
 	broker := clusterReport.Brokers[0]
 	// mean is the average traffic per broker.
-	c, intro := trafficCausesOf(a, broker.ID), fmt.Sprintf("Broker %d has %.1f times the mean", broker.ID, broker.totalBytes()/mean)
+	c, intro := trafficCausesOf(a, broker.ID), fmt.Sprintf("Broker %d has %.1f times the mean", broker.ID, broker.totalByteRate()/mean)
 	backlog, group := 0.0, ""
 	if groups := keysByTraffic(c.backlogReads); len(groups) > 0 {
 		backlog, group = c.backlogReads[groups[0]], groups[0]
 	}
 	// threshold is the traffic that a cause must account for to be named in the verdict.
-	isHot, threshold := broker.totalBytes() >= hotRatio*mean, minCauseShare*broker.totalBytes()
+	isHot, threshold := broker.totalByteRate() >= hotRatio*mean, minCauseShare*broker.totalByteRate()
 	// unmovable is the largest part of the broker's traffic that a rebalance cannot move: a consumer backlog, replicas that are
 	// catching up, or consumers that fetch from followers.
 	unmovable := max(backlog, c.replicaCatchUp, c.followerReads)
@@ -166,7 +166,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 		// No rebalance helps, so accept a smaller cause, unless one partition alone makes the broker hot. The unmovable traffic
 		// then only needs to be minCauseShare of the broker's excess over the mean. For example, if the broker has 16 MB/s and
 		// the mean is 10 MB/s, a backlog of 2 MB/s is enough.
-		if c.busiestPartitionBytes < hotRatio*mean && unmovable >= minCauseShare*(broker.totalBytes()-mean) {
+		if c.busiestPartitionBytes < hotRatio*mean && unmovable >= minCauseShare*(broker.totalByteRate()-mean) {
 			threshold = unmovable
 		}
 	}
@@ -181,7 +181,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 		return newVerdict(Even, nil, "Traffic is spread evenly%s.", caveat)
 	case c.followerReads >= threshold:
 		return newVerdict(FollowerReads, nil, "%s, because the consumers in its rack fetch from it. Spread them over the racks.", intro)
-	case c.busiestPartitionBytes >= minCauseShare*broker.totalBytes():
+	case c.busiestPartitionBytes >= minCauseShare*broker.totalByteRate():
 		return newVerdict(HotPartition, nil, "%s because of %s. Add partitions, or spread the keys.", intro, partitionName(c.busiestPartition))
 	}
 	return newVerdict(Uneven, nil, "%s, and a rebalance would not relieve it. Check whether all racks have the same number of brokers.", intro)

@@ -38,7 +38,7 @@ func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 		}
 		clock.SetTime(s.Next())
 	}
-	v, latest := newView(Options{}), Command{Kafka: k, Clock: clock}.newObserver().observe(t.Context(), s)
+	v, latest := newView(Options{}), Command{Kafka: k, Clock: clock}.newObserver().buildSample(t.Context(), s)
 	v.Update(latest)
 	return v, latest
 }
