@@ -33,7 +33,7 @@ func markTestAssertions(files []File, contents []fileContent) {
 		name := cleanSlashPath(files[i].Name)
 		if testFolders[path.Dir(name)] && (assertFilePattern.MatchString(name) || stepFilePattern.MatchString(path.Base(name))) {
 			for _, m := range c.manifests {
-				m.incomplete.isTestAssertion = true
+				m.incompleteness.isTestAssertion = true
 			}
 		}
 	}

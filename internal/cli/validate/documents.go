@@ -74,9 +74,10 @@ var digestSeed = maphash.MakeSeed()
 // batchSize is the number of documents or manifests of a file that one goroutine processes at a time.
 const batchSize = 1000
 
-// readFile parses a file into manifests. An invalid document does not keep the other documents from being read. If stubTopics is
-// true, each KafkaTopic is reduced to a stub with only a few fields to save memory, and is decoded again when it is validated.
-func readFile(ctx context.Context, file File, namespace string, stubTopics bool) (fileContent, error) {
+// readFile parses a file into manifests. An invalid document does not keep the other documents from being read. If
+// shouldReduceTopics is true, each KafkaTopic is reduced to a stub with only a few fields to save memory, and is decoded again
+// when it is validated.
+func readFile(ctx context.Context, file File, namespace string, shouldReduceTopics bool) (fileContent, error) {
 	c := newContent()
 	if file.SkipMessage != nil {
 		c.messages, c.readFailed = []Message{*file.SkipMessage}, true
@@ -108,7 +109,7 @@ func readFile(ctx context.Context, file File, namespace string, stubTopics bool)
 			part.addDocument(file, doc, namespace)
 			doc.tree = nil
 			for _, m := range part.manifests[before:] {
-				m.reduceToStub(stubTopics, labels)
+				m.reduceToStub(shouldReduceTopics, labels)
 			}
 		}
 		parts[i] = part
@@ -187,7 +188,7 @@ func (c *fileContent) addUnparsableDocument(file File, doc *document, err error)
 	switch {
 	case isKustomization(file) || !doc.isTemplate && !looksLikeStrimzi(doc.text):
 		c.skipped[skippedNotYAML]++
-	case doc.lostTemplateFields:
+	case doc.hasDroppedFields:
 		c.uncheckedTemplates = append(c.uncheckedTemplates, file.Name)
 	default:
 		line, why := doc.syntaxError(err)
@@ -293,7 +294,7 @@ func (c *fileContent) addListItems(file File, doc *document, h header, raw []byt
 
 // addOtherKind counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
 func (c *fileContent) addOtherKind(file File, h header, raw []byte) {
-	c.skipped[h.skipCategory()]++
+	c.skipped[h.versionAndKind()]++
 	c.isTestStep = c.isTestStep || h.isTestStep()
 	if isKustomization(file) {
 		c.kustomization = &kustomization{}
@@ -366,9 +367,9 @@ type manifest struct {
 	object metav1.Object
 	// restoreInfo is used to restore a KafkaTopic whose object was reduced to a stub with a few fields to save memory.
 	restoreInfo restoreInfo
-	// incomplete describes what the manifest lacks compared with the applied object, for example because it has placeholders or
+	// incompleteness describes what the manifest lacks compared with the applied object, for example because it has placeholders or
 	// is a patch.
-	incomplete incompleteness
+	incompleteness incompleteness
 	// loadFindings are the problems found while the manifest was loaded, before the admission rules run. Examples are values
 	// of the wrong type, invalid metadata, duplicate keys, and a second definition of the object in the same file.
 	loadFindings []rule.Finding
@@ -396,7 +397,7 @@ func newManifest(h header, namespace string) *manifest {
 	return m
 }
 
-// decodeObject decodes raw into m.object, and fills in m.incomplete and m.loadFindings. content is the parsed form of raw.
+// decodeObject decodes raw into m.object, and fills in m.incompleteness and m.loadFindings. content is the parsed form of raw.
 func (m *manifest) decodeObject(raw []byte, content map[string]any) {
 	object := validation.NewObject(m.kind)
 	s := placeholderScanner{text: m.doc.text}
@@ -405,7 +406,7 @@ func (m *manifest) decodeObject(raw []byte, content map[string]any) {
 	}
 	m.loadFindings = slices.DeleteFunc(findWrongTypes(content, object),
 		func(f rule.Finding) bool { return s.removeIfPlaceholder(f.Path.String()) })
-	if m.incomplete = s.incompleteness; s.changed {
+	if m.incompleteness = s.incompleteness; s.changed {
 		raw, _ = json.Marshal(content) // cannot fail, because the value was decoded from JSON
 	}
 	m.keepForSchemaCheck(raw, content)

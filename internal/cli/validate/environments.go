@@ -47,7 +47,7 @@ func newPathTree(manifests []*manifest, pathOf func(*manifest) string) pathTree 
 	firstDefinition := map[objectKey]*pathNode{}
 	for _, m := range manifests {
 		here := nodes.getOrAddNode(pathOf(m))
-		if m.incomplete.isPatch || m.name == "" {
+		if m.incompleteness.isPatch || m.name == "" {
 			continue // a patch is not a second definition of its object
 		}
 		if other, ok := firstDefinition[m.objectKey]; !ok {

@@ -17,9 +17,9 @@ import (
 // spec.listeners.0.name.
 type incompleteness struct {
 	// isPatch and isTestAssertion mark a manifest that is only a fragment of an object: a kustomize patch, or the expected state
-	// in a test of the Kubernetes test tools kuttl and Chainsaw. hasUntrackedPlaceholders is true if some field names are
-	// placeholders, or if there are too many placeholders to track.
-	isPatch, isTestAssertion, hasUntrackedPlaceholders bool
+	// in a test of the Kubernetes test tools kuttl and Chainsaw. hasPlaceholdersAtUnknownPaths is true if the list in
+	// placeholders is incomplete, because some field names are placeholders, or because there are too many placeholders.
+	isPatch, isTestAssertion, hasPlaceholdersAtUnknownPaths bool
 	// crossFieldChecksUnreliable is true if a field that gives meaning to other fields, such as a node pool's roles, has no known
 	// value. It is also true if the manifest's old version is too incomplete to compare with. In both cases, findings of rules
 	// that read the whole object are dropped.
@@ -78,9 +78,11 @@ func affectsOtherFields(path []string) bool {
 	return len(path) == 3 && path[1] == "annotations" && (strings.HasPrefix(key, "strimzi.io/") || strings.HasPrefix(key, "sluice.dev/"))
 }
 
-// mayLackFields reports whether the applied object will have fields that the manifest lacks.
+// mayLackFields reports whether the applied object may have fields that the manifest lacks. One cause is a template, such as a
+// Helm template, that could be parsed only by dropping some fields along with the template syntax.
 func (m *manifest) mayLackFields() bool {
-	return m.incomplete.isPatch || m.incomplete.isTestAssertion || m.incomplete.hasUntrackedPlaceholders || m.doc.lostTemplateFields
+	return m.incompleteness.isPatch || m.incompleteness.isTestAssertion ||
+		m.incompleteness.hasPlaceholdersAtUnknownPaths || m.doc.hasDroppedFields
 }
 
 // dropUnreliableFindings keeps only the findings that remain true no matter how the manifest's placeholders and missing fields are
@@ -88,23 +90,30 @@ func (m *manifest) mayLackFields() bool {
 // by unknown values in the other fields.
 func (m *manifest) dropUnreliableFindings(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
-		reads := descriptionOfRule(f).ChecksPartialManifests
-		findingPath, readsOneValue := dottedPath(f.Path.String()), reads == rule.IncludingPatches
-		if !readsOneValue && (m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable && reads != rule.ExceptPatches) ||
+		// ChecksPartialManifests is an enum that follows from how much of the object a rule reads:
+		//
+		//   - IncludingPatches: a single value, so the findings hold even for a patch.
+		//   - ExceptPatches: one section, such as a listener. The findings hold unless that section may lack fields or has
+		//     placeholders, so crossFieldChecksUnreliable does not affect them.
+		//   - NoPartialManifests: the whole object.
+		ruleScope := descriptionOfRule(f).ChecksPartialManifests
+		findingPath, readsOneValue := dottedPath(f.Path.String()), ruleScope == rule.IncludingPatches
+		if !readsOneValue && (m.mayLackFields() || m.incompleteness.crossFieldChecksUnreliable && ruleScope != rule.ExceptPatches) ||
 			m.mayBeFilledInLater(f, findingPath) {
 			return true
 		}
-		return slices.ContainsFunc(m.incomplete.placeholders, func(p placeholder) bool { return p.mayCause(f, findingPath, readsOneValue) })
+		return slices.ContainsFunc(m.incompleteness.placeholders,
+			func(p placeholder) bool { return p.mayCause(f, findingPath, readsOneValue) })
 	})
 }
 
 // mayBeFilledInLater reports whether a finding is about a missing field that a patch, a template or a kustomization may still
 // supply.
 func (m *manifest) mayBeFilledInLater(f rule.Finding, findingPath string) bool {
-	if m.incomplete.isPatch && findingPath == "metadata.name" {
+	if m.incompleteness.isPatch && findingPath == "metadata.name" {
 		return true // kustomize ignores the name of a patch that has a target
 	}
-	if !m.mayLackFields() && !slices.ContainsFunc(m.incomplete.fieldsSetByRendering, func(suppliedPath string) bool {
+	if !m.mayLackFields() && !slices.ContainsFunc(m.incompleteness.fieldsSetByRendering, func(suppliedPath string) bool {
 		return isFieldWithin(findingPath, suppliedPath) || isFieldWithin(suppliedPath, findingPath)
 	}) {
 		return false
@@ -141,11 +150,12 @@ func (in *incompleteness) hasPlaceholderAt(path string) bool {
 func asRelatedObjects(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {
-		if m.incomplete.isTestAssertion {
+		if m.incompleteness.isTestAssertion {
 			continue
 		}
-		unnamed := m.incomplete.hasPlaceholderAt("metadata.name")
-		if unnamed || m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable || m.doc.isTemplate || m.incomplete.clusterUnknown {
+		unnamed := m.incompleteness.hasPlaceholderAt("metadata.name")
+		if unnamed || m.mayLackFields() || m.incompleteness.crossFieldChecksUnreliable ||
+			m.doc.isTemplate || m.incompleteness.clusterUnknown {
 			withoutContent := *m
 			withoutContent.object, withoutContent.loadFindings = nil, nil
 			if unnamed {
@@ -168,7 +178,9 @@ func pairWithOldVersions(manifests []*manifest, olds []fileContent, live liveCon
 		old = append(old, c.manifests...)
 	}
 	for _, pairFragments := range []bool{false, true} {
-		isOtherSort := func(m *manifest) bool { return (m.incomplete.isPatch || m.incomplete.isTestAssertion) != pairFragments }
+		isOtherSort := func(m *manifest) bool {
+			return (m.incompleteness.isPatch || m.incompleteness.isTestAssertion) != pairFragments
+		}
 		assignOldObjects(slices.DeleteFunc(slices.Clone(manifests), isOtherSort),
 			[]fileContent{{manifests: slices.DeleteFunc(slices.Clone(old), isOtherSort)}}, live, haveOld)
 	}
@@ -179,7 +191,7 @@ func pairWithOldVersions(manifests []*manifest, olds []fileContent, live liveCon
 		}
 	}
 	for _, m := range manifests {
-		m.incomplete.crossFieldChecksUnreliable = m.incomplete.crossFieldChecksUnreliable || isTooIncompleteToCompare[m.old]
+		m.incompleteness.crossFieldChecksUnreliable = m.incompleteness.crossFieldChecksUnreliable || isTooIncompleteToCompare[m.old]
 	}
 }
 
@@ -187,8 +199,8 @@ func pairWithOldVersions(manifests []*manifest, olds []fileContent, live liveCon
 // changes that are not real.
 func (m *manifest) mayShowFalseChanges() bool {
 	inSpec := func(p placeholder) bool { return isFieldWithin(p.path, "spec") || p.path == clusterLabelPath }
-	return m.mayLackFields() || m.incomplete.crossFieldChecksUnreliable ||
-		m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.incomplete.placeholders, inSpec)
+	return m.mayLackFields() || m.incompleteness.crossFieldChecksUnreliable ||
+		m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.incompleteness.placeholders, inSpec)
 }
 
 // The reasons why a manifest is only partly checked. They are the keys of Report.PartlyCheckedByReason.
@@ -203,13 +215,13 @@ const (
 // incompleteReason returns the reason why a manifest is only partly checked, or an empty string if it is fully checked.
 func (m *manifest) incompleteReason() string {
 	switch {
-	case m.incomplete.isTestAssertion:
+	case m.incompleteness.isTestAssertion:
 		return reasonAssertion
-	case m.incomplete.isPatch:
+	case m.incompleteness.isPatch:
 		return reasonPatch
 	case m.doc.isTemplate:
 		return reasonTemplate
-	case m.incomplete.hasUntrackedPlaceholders || len(m.incomplete.placeholders) > 0:
+	case m.incompleteness.hasPlaceholdersAtUnknownPaths || len(m.incompleteness.placeholders) > 0:
 		return reasonPlaceholder
 	}
 	return ""

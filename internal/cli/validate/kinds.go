@@ -45,7 +45,8 @@ func (h *header) hasRules() bool {
 // hasTemplatedType reports whether the document's apiVersion or kind contains a placeholder, such as {{ .Values.kind }}, so that
 // its type is unknown.
 func (h *header) hasTemplatedType() bool {
-	// The operator replaces no {name} variables in these two fields, so that form also counts as a placeholder.
+	// In some fields, text in single braces, such as {nodeId}, is a variable that Sluice or Strimzi expands at run time.
+	// apiVersion and kind have no such variables. Text in braces there must therefore be a placeholder of a templating tool.
 	const operatorExpandsBraces = false
 	return placeholderIn(h.APIVersion, operatorExpandsBraces) != "" || placeholderIn(h.Kind, operatorExpandsBraces) != ""
 }
@@ -133,9 +134,9 @@ func normalizeName(name string) string {
 	}, name)
 }
 
-// skipCategory returns the category under which a skipped document is counted: its API version and kind, or
+// versionAndKind returns the category under which a skipped document is counted: its API version and kind, or
 // skippedNotKubernetesObject.
-func (h *header) skipCategory() string {
+func (h *header) versionAndKind() string {
 	if h.APIVersion == "" || h.Kind == "" {
 		return skippedNotKubernetesObject
 	}

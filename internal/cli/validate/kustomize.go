@@ -134,20 +134,21 @@ func (t fileIndex) readAdditions(folder string, k *kustomization) []targetedFiel
 		text := []byte(p.Patch)
 		if name := path.Join(folder, p.Path); p.Path != "" && t.files[name].Open != nil {
 			for _, m := range t.manifests[name] {
-				m.incomplete.isPatch = true
+				m.incompleteness.isPatch = true
 			}
 			// A patch is small, so the lower of the size limits for files is enough.
 			text, _, _ = t.files[name].load(maxNonStrimziTextSize) // readAll has already reported any error
 		}
 		for _, doc := range splitDocuments(textfile.ToUTF8(text)) {
-			additions = append(additions, p.addedFields(doc))
+			additions = append(additions, p.targetAndFields(doc))
 		}
 	}
 	return additions
 }
 
-// addedFields returns the fields that a strategic merge patch or a JSON patch sets. A patch that cannot be parsed sets no fields.
-func (p *patchEntry) addedFields(doc *document) targetedFields {
+// targetAndFields returns the kind and name that a strategic merge patch or a JSON patch applies to, and the fields that it sets. A
+// patch that cannot be parsed sets no fields.
+func (p *patchEntry) targetAndFields(doc *document) targetedFields {
 	raw, _, _ := doc.toJSON()
 	var (
 		operations []struct{ Op, Path string }
@@ -207,22 +208,23 @@ func (t fileIndex) eachResource(name string, visited map[string]bool, do func(*m
 	}
 }
 
-// recordSuppliedFields records in m.incomplete which fields kustomize or an OpenShift Template will set when it renders the
+// recordSuppliedFields records in m.incompleteness which fields kustomize or an OpenShift Template will set when it renders the
 // manifest. Entries for other kinds or names are ignored.
 func (m *manifest) recordSuppliedFields(additions []targetedFields) {
 	for _, a := range additions {
 		if a.kind != "" && a.kind != m.kind || a.name != nil && !a.name.MatchString(m.name) {
 			continue
 		}
-		m.incomplete.fieldsSetByRendering = append(m.incomplete.fieldsSetByRendering, a.paths...)
+		m.incompleteness.fieldsSetByRendering = append(m.incompleteness.fieldsSetByRendering, a.paths...)
 	}
 	// If kustomize supplies a node pool's replicas, roles or cluster label, their values are unknown here. Mark the pool
 	// accordingly, so that checks of the whole cluster, such as counting its brokers, do not rely on it.
 	isSetLater := func(at string) bool {
-		return slices.Contains(m.incomplete.fieldsSetByRendering, at) && !m.hasFieldInText(at)
+		return slices.Contains(m.incompleteness.fieldsSetByRendering, at) && !m.hasFieldInText(at)
 	}
 	if m.kind == apiv1.KindKafkaNodePool {
-		m.incomplete.crossFieldChecksUnreliable = m.incomplete.crossFieldChecksUnreliable || isSetLater("spec.replicas") || isSetLater("spec.roles")
-		m.incomplete.clusterUnknown = m.incomplete.clusterUnknown || isSetLater(clusterLabelPath)
+		m.incompleteness.crossFieldChecksUnreliable = m.incompleteness.crossFieldChecksUnreliable ||
+			isSetLater("spec.replicas") || isSetLater("spec.roles")
+		m.incompleteness.clusterUnknown = m.incompleteness.clusterUnknown || isSetLater(clusterLabelPath)
 	}
 }

@@ -46,8 +46,9 @@ func (t fileIndex) inclusions() inclusions {
 	return all
 }
 
-// rootsOf returns the root kustomizations that include a manifest. A root is a kustomization that no other one includes.
-func (i inclusions) rootsOf(m *manifest) []string {
+// topLevelKustomizationsOf returns the root kustomizations that include a manifest. A root, or top-level kustomization, is not
+// included by any other kustomization.
+func (i inclusions) topLevelKustomizationsOf(m *manifest) []string {
 	return slices.DeleteFunc(slices.Clone(i.kustomizationsOf[m]), func(folder string) bool { return i.isNested[folder] })
 }
 
@@ -70,7 +71,8 @@ func (i inclusions) droppedFrom(m *manifest, after inclusions) (innermost string
 		return slices.ContainsFunc(after.unreadPaths[root],
 			func(source string) bool { return !slices.Contains(i.unreadPaths[root], source) })
 	}
-	if !slices.ContainsFunc(i.rootsOf(m), func(root string) bool { return hasLostResource(root) && !hasNewSource(root) }) {
+	if !slices.ContainsFunc(i.topLevelKustomizationsOf(m),
+		func(root string) bool { return hasLostResource(root) && !hasNewSource(root) }) {
 		return ""
 	}
 	for _, folder := range i.kustomizationsOf[m] {

@@ -42,10 +42,10 @@ type liveKafka struct {
 // not tell.
 func (m *manifest) clusterName() string {
 	switch {
-	case m.object == nil || m.incomplete.clusterUnknown:
+	case m.object == nil || m.incompleteness.clusterUnknown:
 	case m.kind == apiv1.KindKafkaTopic:
 		return m.object.GetLabels()[apiv1.LabelCluster]
-	case m.kind == apiv1.KindKafka && !m.incomplete.hasPlaceholderAt("metadata.name") && !m.incomplete.isPatch:
+	case m.kind == apiv1.KindKafka && !m.incompleteness.hasPlaceholderAt("metadata.name") && !m.incompleteness.isPatch:
 		return m.name
 	}
 	return ""
@@ -138,10 +138,10 @@ func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 }
 
 // isAboutClusterDefault reports whether a message is about a change to a cluster-wide default, such as log.retention.ms, in a
-// Kafka resource. m.deletingChanges normally lists the topics that would lose records, but it is empty if the user cannot see any
-// topic that inherits the default. The rule's name is therefore checked too.
+// Kafka resource. m.recordLosses normally has an entry for each topic that would lose records, but it is empty if the Kafka user
+// cannot see any topic that inherits the default. The rule's name is therefore checked too.
 func (m *Message) isAboutClusterDefault() bool {
-	return m.Kind == apiv1.KindKafka && (len(m.deletingChanges) > 0 || m.Rule == "kafka-default-deletes-records")
+	return m.Kind == apiv1.KindKafka && (len(m.recordLosses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
 // addLossFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
@@ -157,8 +157,8 @@ func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
 	var lossMessages []*Message
 	var changes [][]loss.Change
 	for i := range messages {
-		if m := &messages[i]; k.covers(m.cluster) && (len(m.deletingChanges) > 0 || isIncomplete(m)) {
-			lossMessages, changes = append(lossMessages, m), append(changes, m.deletingChanges)
+		if m := &messages[i]; k.covers(m.cluster) && (len(m.recordLosses) > 0 || isIncomplete(m)) {
+			lossMessages, changes = append(lossMessages, m), append(changes, m.recordLosses)
 		}
 	}
 	if len(lossMessages) == 0 {

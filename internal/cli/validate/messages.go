@@ -51,10 +51,10 @@ type Message struct {
 
 	// objectLine is the line on which the object begins. It distinguishes two definitions of the same object in one file.
 	objectLine int
-	// deletingChanges are the record-deleting changes that the message warns about, such as a shorter retention. They are the
+	// recordLosses are the record-deleting changes that the message warns about, such as a shorter retention. They are the
 	// input for computing Loss. cluster is the name of the Kafka cluster that they affect.
-	deletingChanges []loss.Change
-	cluster         string
+	recordLosses []loss.Change
+	cluster      string
 	// removedFrom is set if the message is about a manifest that the change removes. File then names the copy in the --old
 	// folder, such as .old/topics/a.yaml. removedFrom names the file that the change has edited or deleted, such as
 	// topics/a.yaml.
@@ -132,7 +132,7 @@ func (m *manifest) message(f rule.Finding) Message {
 		File: m.file, Line: m.doc.lineOf(m.pathInDocument, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
 		Rule: f.Rule, Path: at, Text: f.Text(), Policy: f.Policy, Suggestion: f.Suggestion,
-		objectLine: m.line(), deletingChanges: f.RecordLosses, cluster: m.clusterName(),
+		objectLine: m.line(), recordLosses: f.RecordLosses, cluster: m.clusterName(),
 	}
 }
 

@@ -40,7 +40,7 @@ var (
 // addIfRelevant stores a document that is not a Strimzi resource, if it can influence what is rendered: an object of Argo CD or
 // Flux, a Chart.yaml, a ConfigMap or a Secret.
 func (s *renderInput) addIfRelevant(file File, h header, raw []byte) {
-	switch versionAndKind := h.skipCategory(); {
+	switch versionAndKind := h.versionAndKind(); {
 	case deployerKinds.MatchString(versionAndKind), path.Base(cleanSlashPath(file.Name)) == chartFile:
 		var object map[string]any
 		_ = json.Unmarshal(raw, &object) // a document that is not an object stays empty
@@ -168,7 +168,7 @@ func (r *indirectChangeFinder) indexKafkaResources(v revision, included inclusio
 			}
 		}
 		for _, m := range c.manifests {
-			for _, p := range m.incomplete.placeholders {
+			for _, p := range m.incompleteness.placeholders {
 				r.placeholders = append(r.placeholders, p.text)
 			}
 		}
@@ -208,7 +208,9 @@ func (k *kustomization) renderingFields() map[string]any {
 	for _, name := range []string{"apiVersion", "kind", "metadata", "resources", "bases", "images", "replicas", "patches", "patchesJson6902", "patchesStrategicMerge"} {
 		delete(fields, name)
 	}
-	if fields["replacements"] == nil && fields["vars"] == nil { // with these two, generated ConfigMaps and Secrets can affect any resource
+	// Generated ConfigMaps and Secrets normally cannot affect Kafka resources, so their fields are omitted. The fields are kept if
+	// the kustomization has replacements or vars, which can copy generated values into any resource.
+	if fields["replacements"] == nil && fields["vars"] == nil {
 		maps.DeleteFunc(fields, func(name string, _ any) bool {
 			return strings.Contains(strings.ToLower(name), "generator") && name != "generators"
 		})
@@ -219,7 +221,8 @@ func (k *kustomization) renderingFields() map[string]any {
 		if p.Target != nil {
 			targetKind = p.Target.Kind
 		} else if docs := splitDocuments([]byte(p.Patch)); len(docs) == 1 {
-			targetKind = p.addedFields(docs[0]).kind
+			// A patch without a target applies to the kind that is written in the patch itself.
+			targetKind = p.targetAndFields(docs[0]).kind
 		}
 		if targetKind == "" || strings.Contains(targetKind, "Kafka") {
 			raw, _ := json.Marshal(p.Target) // cannot fail, because the value was decoded from JSON
@@ -305,16 +308,19 @@ func skipsOnlyOrdinaryObjects(c fileContent) bool {
 	return true
 }
 
-// isTemplated reports whether a manifest is a Kafka resource that cannot be compared until it is rendered.
+// isTemplated reports whether a manifest is a Kafka resource that cannot be compared until it is rendered. That is so for a
+// template, for a patch, and for a manifest with placeholders in its field names or in the resource's identity. It is also so if
+// an important value is unknown (crossFieldChecksUnreliable), such as a pool's roles or the old version's spec.
 func isTemplated(m *manifest) bool {
-	return m.isKafkaPoolOrTopic() && (m.doc.isTemplate || m.incomplete.hasUntrackedPlaceholders || m.incomplete.crossFieldChecksUnreliable || m.incomplete.isPatch ||
-		len(m.incomplete.placeholders) > 0 && !m.definesObject())
+	return m.isKafkaPoolOrTopic() && (m.doc.isTemplate || m.incompleteness.hasPlaceholdersAtUnknownPaths ||
+		m.incompleteness.crossFieldChecksUnreliable || m.incompleteness.isPatch ||
+		len(m.incompleteness.placeholders) > 0 && !m.definesObject())
 }
 
 // isPatchedLater reports whether a kustomize patch sets a field of the manifest that decides which records are deleted, such as a
 // topic config or the storage.
 func isPatchedLater(m *manifest) bool {
-	return m.isKafkaPoolOrTopic() && slices.ContainsFunc(m.incomplete.fieldsSetByRendering, func(at string) bool {
+	return m.isKafkaPoolOrTopic() && slices.ContainsFunc(m.incompleteness.fieldsSetByRendering, func(at string) bool {
 		return isFieldWithin(at, "spec.config") || isFieldWithin(at, "spec.storage") ||
 			strings.HasPrefix(at, "spec.kafka.config.log.") || at == "spec.roles"
 	})

@@ -8,8 +8,10 @@ import (
 )
 
 // OwnRules describes the rules that only `sluice validate` checks, and the admission webhooks do not. Unlike the descriptions of
-// the admission rules, these leave the fields for the affected kinds and for examples empty. A rule with rule.IncludingPatches judges a
-// single value, so its findings also hold for patches and templates.
+// the admission rules, these leave the fields for the affected kinds and for examples empty.
+//
+// ChecksPartialManifests is an enum. By default, a rule applies only to complete manifests. With rule.IncludingPatches, it
+// also applies to templates and kustomize patches, because it judges a single value.
 func OwnRules() []rule.Description {
 	return []rule.Description{
 		{Name: ruleDuplicateKey, ChecksPartialManifests: rule.IncludingPatches,

@@ -103,7 +103,7 @@ func (s *placeholderScanner) recordNonFieldKey(key string) bool {
 	case strings.HasPrefix(key, "(") || strings.HasPrefix(key, "~."): // expressions of Chainsaw
 		s.isTestAssertion = true
 	case placeholderIn(key, false) != "":
-		s.hasUntrackedPlaceholders = true
+		s.hasPlaceholdersAtUnknownPaths = true
 	default:
 		return false
 	}
@@ -159,7 +159,7 @@ func (s *placeholderScanner) recordPlaceholder(value string, parent map[string]a
 		return false
 	}
 	if len(s.placeholders) == maxPlaceholders {
-		s.hasUntrackedPlaceholders = true
+		s.hasPlaceholdersAtUnknownPaths = true
 		return true
 	}
 	at, field, key := strings.Join(s.path, "."), strings.Join(s.path[:depth], "."), s.path[depth-1]

@@ -41,7 +41,8 @@ type budgetScope struct {
 // forTopic returns the policies that can be checked for a topic. It omits those that depend on a namespace or a cluster that the
 // manifest does not specify.
 func (p *policyChecker) forTopic(m *manifest) policy.Set {
-	noNamespace, noCluster := m.namespace == "" || m.incomplete.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
+	noNamespace, noCluster := m.namespace == "" || m.incompleteness.hasPlaceholderAt("metadata.namespace"),
+		m.clusterName() == "" && m.file != ""
 	if !noNamespace && !noCluster {
 		return p.all
 	}
@@ -68,12 +69,12 @@ func (p *policyChecker) warnAboutSkippedPolicies(manifests []*manifest) []Messag
 		words.NounWithNames("KafkaTopic", names, words.DefaultListLimit)))}
 }
 
-// recheckPoliciesAsExternalCluster records a topic that passes the policies here, but that the admission webhook might refuse.
+// recordIfRefusedAsExternal records a topic that passes the policies here, but that the admission webhook might refuse.
 //
 // With --bootstrap-server, the policies are checked with the broker defaults of the running cluster. If the files have no Kafka
 // resource for that cluster, it may be an external cluster (one that runs without a Kafka resource), whose defaults the webhook
 // does not know. So the topic is validated again as external, and recorded if a policy then refuses it.
-func (p *policyChecker) recheckPoliciesAsExternalCluster(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
+func (p *policyChecker) recordIfRefusedAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options,
 	result rule.Result) {
 	if len(related.Policies) == 0 || related.LiveTopics == nil || related.Kafka != nil || related.External {
 		return
@@ -88,7 +89,7 @@ func (p *policyChecker) recheckPoliciesAsExternalCluster(m *manifest, object met
 	}
 }
 
-// suggestExternalClusterFlag returns a note about the topics that recheckPoliciesAsExternalCluster has recorded. It suggests
+// suggestExternalClusterFlag returns a note about the topics that recordIfRefusedAsExternal has recorded. It suggests
 // --external-cluster, which makes this command report the same errors as the admission webhook.
 func (p *policyChecker) suggestExternalClusterFlag() []Message {
 	if len(p.refusedIfExternal) == 0 {
@@ -106,7 +107,8 @@ func (p *policyChecker) suggestExternalClusterFlag() []Message {
 }
 
 // budgetUsed implements rule.Related.BudgetUsed. It returns how much of a policy's partition budget the KafkaTopics will use once
-// the manifests are applied, not counting the KafkaTopic that is being checked.
+// the manifests are applied, not counting the KafkaTopic that is being checked. topic identifies that resource's topic in Kafka.
+// The unnamed parameter is the resource's name, which l.subject already has.
 func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
@@ -134,6 +136,8 @@ func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string)
 		}
 		p.totals[scope] = ledgers
 	}
+	// Without leaves out only the named KafkaTopic. It uses topic to report separately the partitions that other KafkaTopics
+	// declare for the same topic, so that the topic is not counted twice.
 	return p.totals[scope][budgetPolicy].Without(l.subject.name, topic)
 }
 
@@ -145,7 +149,7 @@ func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.BudgetS
 	t, charges := m.decodeFullTopic(), map[*policy.Policy]policy.BudgetShare{}
 	for _, topicPolicy := range p.all {
 		if charge := topicPolicy.BudgetShareOf(t); charge.Partitions > 0 {
-			if m.incomplete.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
+			if m.incompleteness.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
 				charge.Topic = ""
 			}
 			charges[topicPolicy] = charge

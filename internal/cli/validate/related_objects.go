@@ -51,9 +51,9 @@ func (l *relatedLookup) Clusters(_ context.Context, object metav1.Object) ([]str
 func (l *relatedLookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster := t.Labels[apiv1.LabelCluster]
 	// spec.replicas of a topic in an external cluster can change only if the operator is configured to reassign replicas in that
-	// cluster. That setting is unknown here, so assume that it does.
+	// cluster. This command does not know the operator's configuration, so it assumes that reassignments are enabled.
 	external := slices.Contains(l.externalClusters, cluster)
-	related := rule.Related{External: external, MayMoveReplicas: external, LiveTopics: l.set.kafka.stateFor(l.subject)}
+	related := rule.Related{External: external, MayMoveReplicas: external, LiveTopics: l.set.liveKafka.stateFor(l.subject)}
 	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.subject), l.budgetUsed
 	if !external && (l.subject.old != nil || related.LiveTopics != nil) {
 		if kafka := (&relatedLookup{set: l.set, subject: l.subject}).find(objectKey{apiv1.KindKafka, l.subject.namespace,
@@ -61,15 +61,18 @@ func (l *relatedLookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Rel
 			related.OldKafka, _ = kafka.old.(*apiv1.Kafka)
 		}
 	}
-	related.Topics = l.similarTopics(t)
+	related.Topics = l.topicsWithSameOrCollidingName(t)
 	if l.set.checksStoredObjects {
-		related.Topics = keepOnlyManagerAmongDuplicates(t, related.Topics)
+		// If several KafkaTopics name the same topic in Kafka, only one of them manages it. Report conflicts only with that
+		// KafkaTopic.
+		related.Topics = dropNonManagingDuplicates(t, related.Topics)
 	}
 	return related, nil
 }
 
-// similarTopics returns the other KafkaTopics whose topic name equals that of t, or collides with it in Kafka's metric names.
-func (l *relatedLookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) {
+// topicsWithSameOrCollidingName returns the other KafkaTopics whose topic name equals that of t, or collides with it in Kafka's
+// metric names.
+func (l *relatedLookup) topicsWithSameOrCollidingName(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) {
 	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
 	for _, similar := range l.set.topics[joinIndexKey(l.subject.namespace, cluster, topic.MetricName(name))] {
 		if m := l.find(similar.objectKey); m != nil {
@@ -143,7 +146,7 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 	kafkaKey := objectKey{apiv1.KindKafka, l.subject.namespace, name}
 	if kafkaKey == l.subject.objectKey {
 		related := l.poolsAndFacts(kafkaKey, l.subject)
-		related.LiveTopics = l.set.kafka.stateFor(l.subject)
+		related.LiveTopics = l.set.liveKafka.stateFor(l.subject)
 		return related, nil
 	}
 	kafka := l.find(kafkaKey)
@@ -152,12 +155,14 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 		return rule.Related{}, nil
 	case kafka == nil || kafka.object == nil:
 		related := (&relatedLookup{set: l.set, subject: l.subject}).poolsAndFacts(kafkaKey, l.subject)
+		// Without the Kafka's content, the rules cannot assume that all pools are known and are applied together with the Kafka.
 		related.HasAllPools, related.FromSameManifests = false, false
 		return related, nil
 	}
 	// Search for the pools from the Kafka's own file, so that the same definitions are chosen as when the Kafka is validated.
 	related := (&relatedLookup{set: l.set, subject: kafka}).poolsAndFacts(kafkaKey, l.subject)
-	// Only an object from a file has a document. A Kafka from a file is expected to come with all of its pools.
+	// FromSameManifests tells the rules that the Kafka and its pools are applied together, so that no further pool will follow.
+	// That is assumed for a Kafka from a file. Only an object from a file has a document.
 	related.FromSameManifests = kafka.doc != nil
 	return related, nil
 }
@@ -178,6 +183,7 @@ func (l *relatedLookup) poolsAndFacts(kafka objectKey, checkedManifest *manifest
 			continue
 		}
 		related.Pools = append(related.Pools, *m.object.(*apiv1.KafkaNodePool))
+		// A pool from a file is assumed to be applied together with its Kafka and the other pools.
 		related.FromSameManifests = related.FromSameManifests || m.doc != nil
 	}
 	related.HasPoolsOfUnknownContent = mayHaveMore || len(l.ambiguousKeys) > ambiguousBefore || l.mayMissPool(pools) ||
@@ -217,6 +223,8 @@ func (l *relatedLookup) pools(kafka objectKey) (pools []*manifest, mayHaveMore b
 // Such a pool is assumed to belong to another cluster if it is outside the folder of l.subject, and farther away in the directory
 // tree than all given pools. But if the given pools lack brokers or controllers, a pool must be missing, so distance is ignored.
 func (l *relatedLookup) mayMissPool(pools []*manifest) bool {
+	// Nearness is a score that is higher the closer two files are in the directory tree, and is never negative. minNearness
+	// starts as the lowest score that a file in the subject's folder or its subfolders can have.
 	minNearness := l.set.pathTree[l.subject.file].minNearnessWithinOwnFolder()
 	var hasBrokers, hasControllers bool
 	for _, m := range pools {
@@ -258,9 +266,9 @@ type objectSet struct {
 	unreadablePools map[string][]*manifest
 	// rebalanceTemplates are the KafkaRebalance templates, by namespace.
 	rebalanceTemplates map[string][]*manifest
-	// kafka is nil unless topics are compared with a running Kafka cluster (--bootstrap-server).
-	kafka    *liveKafka
-	policies policyChecker
+	// liveKafka is nil unless topics are compared with a running Kafka cluster (--bootstrap-server).
+	liveKafka *liveKafka
+	policies  policyChecker
 }
 
 // newObjectSet builds the set in which related objects are looked up. manifestsToCheck are all manifests that are validated.

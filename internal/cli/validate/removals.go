@@ -28,9 +28,9 @@ type revision struct {
 	index    fileIndex
 }
 
-// newRevisions builds the old and the new revision. An old file and its new version get the same entry in paths.
-func newRevisions(oldFiles []File, olds []fileContent, files []File, contents []fileContent) (old, current revision) {
-	old, current = revision{files: oldFiles, contents: olds}, revision{files: files, contents: contents}
+// buildRevisions builds the old and the new revision. An old file and its new version get the same entry in paths.
+func buildRevisions(oldFiles []File, oldContents []fileContent, files []File, contents []fileContent) (old, current revision) {
+	old, current = revision{files: oldFiles, contents: oldContents}, revision{files: files, contents: contents}
 	byRelative := map[string]string{}
 	for _, f := range files {
 		current.paths, byRelative[f.Relative] = append(current.paths, f.Name), f.Name
@@ -38,7 +38,7 @@ func newRevisions(oldFiles []File, olds []fileContent, files []File, contents []
 	for _, f := range oldFiles {
 		old.paths = append(old.paths, cmp.Or(f.Successor, byRelative[f.Relative], f.Relative))
 	}
-	old.index, current.index = newFileIndex(old.paths, oldFiles, olds), newFileIndex(current.paths, files, contents)
+	old.index, current.index = newFileIndex(old.paths, oldFiles, oldContents), newFileIndex(current.paths, files, contents)
 	return old, current
 }
 
@@ -124,7 +124,8 @@ func findRemovals(old, current revision) *removalChecker {
 	}
 	for _, c := range current.contents {
 		for _, m := range c.manifests {
-			if m.kind != apiv1.KindKafkaTopic && m.isKafkaPoolOrTopic() && m.object != nil && !m.incomplete.isPatch && !r.existedBefore(m) {
+			if m.kind != apiv1.KindKafkaTopic && m.isKafkaPoolOrTopic() && m.object != nil &&
+				!m.incompleteness.isPatch && !r.existedBefore(m) {
 				r.addedKafkasAndPools = append(r.addedKafkasAndPools, m)
 			}
 		}
@@ -152,21 +153,23 @@ func (r *removalChecker) classify(old removal, file File, before, after inclusio
 }
 
 // classifyRemaining finds out whether a manifest that still exists has left the folder or the kustomization that deploys it.
+// kustomizationsOf has the folders of all kustomizations that include a manifest, directly or indirectly.
+// topLevelKustomizationsOf returns only those that no other kustomization includes, such as overlays/prod but not its base.
 func (r *removalChecker) classifyRemaining(old removal, successor *manifest, before, after inclusions) {
 	from, to := filepath.Dir(old.originalPath), filepath.Dir(successor.file)
 	droppingFolder := before.droppedFrom(old.manifest, after)
-	newRoots := slices.DeleteFunc(after.rootsOf(successor),
+	newTopLevelFolders := slices.DeleteFunc(after.topLevelKustomizationsOf(successor),
 		func(root string) bool { return slices.Contains(before.kustomizationsOf[old.manifest], root) })
 	switch {
-	case droppingFolder != "" && len(newRoots) > 0 &&
-		r.inSameEnvironment(filepath.FromSlash(droppingFolder), filepath.FromSlash(newRoots[0])):
-		old.droppedByKustomization, old.movedTo = before.kustomizationFile(droppingFolder), filepath.FromSlash(newRoots[0])
+	case droppingFolder != "" && len(newTopLevelFolders) > 0 &&
+		r.inSameEnvironment(filepath.FromSlash(droppingFolder), filepath.FromSlash(newTopLevelFolders[0])):
+		old.droppedByKustomization, old.movedTo = before.kustomizationFile(droppingFolder), filepath.FromSlash(newTopLevelFolders[0])
 		r.movedManifests = append(r.movedManifests, old)
 	case droppingFolder != "":
 		old.droppedByKustomization = before.kustomizationFile(droppingFolder)
 		r.removedManifests = append(r.removedManifests, old)
 	case from == to || successor.file == Stdin:
-	case !slices.ContainsFunc(before.rootsOf(old.manifest),
+	case !slices.ContainsFunc(before.topLevelKustomizationsOf(old.manifest),
 		func(root string) bool { return slices.Contains(after.kustomizationsOf[successor], root) }):
 		old.movedTo = to
 		r.movedManifests = append(r.movedManifests, old)
@@ -183,7 +186,8 @@ func (r *removalChecker) indexNewFiles(current revision) {
 		all = append(all, c.manifests...)
 	}
 	for _, m := range all {
-		if !m.isKafkaPoolOrTopic() || m.incomplete.isPatch || m.incomplete.isTestAssertion {
+		// Neither a kustomize patch nor a test assertion (the expected state in a kuttl or Chainsaw test) defines a resource.
+		if !m.isKafkaPoolOrTopic() || m.incompleteness.isPatch || m.incompleteness.isTestAssertion {
 			continue
 		}
 		r.byName[m.kindAndName()] = append(r.byName[m.kindAndName()], m)
@@ -200,7 +204,8 @@ func (c fileContent) mayDefineUnknownObjects() bool {
 	return c.readFailed || len(c.uncheckedTemplates) > 0 ||
 		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
 		slices.ContainsFunc(c.manifests, func(m *manifest) bool {
-			return validation.NewObject(m.kind) == nil || m.isKafkaPoolOrTopic() && (m.name == "" || m.incomplete.hasPlaceholderAt("metadata.name"))
+			return validation.NewObject(m.kind) == nil ||
+				m.isKafkaPoolOrTopic() && (m.name == "" || m.incompleteness.hasPlaceholderAt("metadata.name"))
 		})
 }
 
@@ -210,9 +215,9 @@ func (m *manifest) definesObject() bool {
 	hasInvalidName := slices.ContainsFunc(m.loadFindings,
 		func(f rule.Finding) bool { return f.Rule == ruleInvalidMetadata && f.Path.String() == "metadata.name" })
 	return !hasInvalidName && !m.mayLackFields() && !m.doc.isTemplate &&
-		!slices.ContainsFunc(m.incomplete.placeholders, func(p placeholder) bool {
+		!slices.ContainsFunc(m.incompleteness.placeholders, func(p placeholder) bool {
 			return p.path == "metadata.name" || p.path == "spec.topicName" ||
-				m.incomplete.crossFieldChecksUnreliable && isFieldWithin(p.path, "metadata.annotations")
+				m.incompleteness.crossFieldChecksUnreliable && isFieldWithin(p.path, "metadata.annotations")
 		})
 }
 
@@ -261,7 +266,7 @@ func (r *removalChecker) inSameEnvironment(a, b string) bool {
 // namespace.
 func mayShareNamespace(a, b *manifest) bool {
 	isUnspecified := func(m *manifest) bool {
-		return m.namespace == "" || m.incomplete.hasPlaceholderAt("metadata.namespace")
+		return m.namespace == "" || m.incompleteness.hasPlaceholderAt("metadata.namespace")
 	}
 	return a.namespace == b.namespace || isUnspecified(a) || isUnspecified(b)
 }

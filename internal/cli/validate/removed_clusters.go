@@ -162,8 +162,8 @@ func (r *removalChecker) poolsInNewFiles() []*manifest {
 	if r.cachedPoolsInNewFiles == nil {
 		r.cachedPoolsInNewFiles = []*manifest{}
 		for _, m := range slices.Concat(slices.Collect(maps.Values(r.byName))...) {
-			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.incomplete.crossFieldChecksUnreliable &&
-				!m.incomplete.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
+			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.incompleteness.crossFieldChecksUnreliable &&
+				!m.incompleteness.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
 				r.cachedPoolsInNewFiles = append(r.cachedPoolsInNewFiles, m)
 			}
 		}

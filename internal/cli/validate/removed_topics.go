@@ -48,15 +48,16 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 	// ClaimedName is the topic that a resource already manages (status.topicName), or else EffectiveName.
 	hasProtectedDuplicate := slices.ContainsFunc(related.Topics,
 		func(o apiv1.KafkaTopic) bool { return o.Protected() && o.ClaimedName() == t.ClaimedName() })
-	// Decide whether the topic survives the deletion of its resource, which depends on the operator that manages it. Normally
-	// nothing keeps the topic, and the warning needs no further explanation. That is the second case, which has no body. Managed
-	// is false for any capitalization of "false", which Sluice accepts but Strimzi does not.
+	// Decide whether the topic survives the deletion of its resource, which depends on the operator that manages it. Normally the
+	// topic is deleted, and the warning needs no further explanation.
 	switch operator := related.TopicOperator(); {
 	case !t.Managed() && operator != effective.Sluice:
+		// The annotation strimzi.io/managed has a value such as "False", which Sluice accepts but Strimzi does not.
 		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
 	case !topicplan.OutlivesResource(t) && (!hasProtectedDuplicate || whatHappened != removed.describe()):
+		// This is the normal case: nothing keeps the topic. A protected duplicate does not count if the resource was renamed.
 	case operator != effective.Strimzi:
-		return nil
+		return nil // Sluice keeps the topic
 	default:
 		advice += ", because Strimzi's Topic Operator manages the topic and ignores Sluice's rules for keeping topics"
 	}
@@ -68,11 +69,13 @@ func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *obj
 	}}
 }
 
-// findRelated finds, among the new files, the Kafka of a removed topic and the other KafkaTopics for the same topic.
+// findRelated finds, among the new files, the Kafka of a removed topic and the other KafkaTopics whose topic has the same name,
+// or a name that collides in Kafka's metrics, as a.b and a_b do.
 func (r removal) findRelated(t *apiv1.KafkaTopic, s *objectSet, req Request) rule.Related {
 	s.pathTree.getOrAddNode(r.originalPath) // the lookup starts from this path, which may have no file anymore
 	l := &relatedLookup{set: s, subject: &manifest{objectKey: r.objectKey, file: r.originalPath}, externalClusters: req.ExternalClusters}
-	related := rule.Related{External: slices.Contains(req.ExternalClusters, r.clusterName()), Topics: l.similarTopics(t)}
+	related := rule.Related{External: slices.Contains(req.ExternalClusters, r.clusterName()),
+		Topics: l.topicsWithSameOrCollidingName(t)}
 	related.Kafka, _ = l.Kafka(context.Background(), r.namespace, r.clusterName())
 	return related
 }

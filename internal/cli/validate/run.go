@@ -59,7 +59,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	// To save memory, KafkaTopics are reduced to stubs with few fields until they are validated. That is not done if a Kubernetes
 	// cluster is used, because the comparison with the schema of its CRDs needs the complete objects.
 	contents, readErr := readAll(ctx, files, req, req.Cluster == nil)
-	olds, oldReadErr := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
+	oldContents, oldReadErr := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
 	if err := cmp.Or(interruptionError(ctx), oldReadErr); err != nil {
 		return nil, err
 	}
@@ -79,14 +79,14 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	incomplete, note := noteIncomplete(contents)
 	report.PartlyCheckedByReason, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests),
-		noteRemovedKinds(report.Skipped), noteOversizedOldFiles(olds))
+		noteRemovedKinds(report.Skipped), noteOversizedOldFiles(oldContents))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {
 		return nil, err
 	}
 	report.Messages = append(report.Messages, live.messages...)
 	maps.Copy(live.facts, factsInFiles)
-	pairWithOldVersions(manifests, olds, live, req.Old != nil)
+	pairWithOldVersions(manifests, oldContents, live, req.Old != nil)
 	notes, err := readSchemasAndOldObjects(ctx, req.Cluster, manifests, req.Old != nil)
 	if err != nil {
 		return nil, err
@@ -97,16 +97,17 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	s := newObjectSet(manifests, asRelatedObjects(manifests), live)
 	s.policies.all = req.Policies
-	old, current := newRevisions(oldFiles, olds, files, contents)
-	removals := findRemovals(old, current)
-	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removals.removedTopics())); err != nil {
+	// A revision is one version of the whole set of files: either before the change (--old) or after it.
+	oldRevision, newRevision := buildRevisions(oldFiles, oldContents, files, contents)
+	removals := findRemovals(oldRevision, newRevision)
+	if s.liveKafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removals.removedTopics())); err != nil {
 		return nil, err
 	}
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnAboutSkippedPolicies(manifests),
 		validateAll(ctx, contents, s, req), removals.messages(s, req))
 	report.Messages = append(report.Messages,
-		slices.Concat(s.policies.suggestExternalClusterFlag(), noteNotCompared(old, current, removals))...)
-	s.kafka.addLossFigures(ctx, report.Messages)
+		slices.Concat(s.policies.suggestExternalClusterFlag(), noteNotCompared(oldRevision, newRevision, removals))...)
+	s.liveKafka.addLossFigures(ctx, report.Messages)
 	if err := interruptionError(ctx); err != nil {
 		return nil, err
 	}
@@ -146,10 +147,10 @@ func distinctFiles(files []File) []File {
 }
 
 // readAll reads files concurrently. A file that cannot be read does not keep the other files from being read.
-func readAll(ctx context.Context, files []File, req Request, stubTopics bool) ([]fileContent, error) {
+func readAll(ctx context.Context, files []File, req Request, shouldReduceTopics bool) ([]fileContent, error) {
 	contents, errs := make([]fileContent, len(files)), make([]error, len(files))
 	forEachParallel(ctx, len(files), func(i int) {
-		contents[i], errs[i] = readFile(ctx, files[i], req.Namespace, stubTopics)
+		contents[i], errs[i] = readFile(ctx, files[i], req.Namespace, shouldReduceTopics)
 		advanceProgress(req.Progress)
 	})
 	markPatchesAndPatchedFields(files, contents)
@@ -234,6 +235,7 @@ func forEachParallel(ctx context.Context, n int, do func(i int)) {
 // knows which of them had ambiguous definitions.
 func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, usedLookup *relatedLookup) {
 	l := &relatedLookup{set: s, subject: m, externalClusters: req.ExternalClusters}
+	// For a KafkaTopic, m.object may be a stub with few fields, to save memory. object is always complete.
 	object := m.restoreObject()
 	defer m.releaseRestoredObject()
 	schemaFindings := m.schemaFindings(l)
@@ -258,8 +260,9 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	} else {
-		// The admission webhook may refuse more topics if their cluster has no Kafka resource, that is, if it is external.
-		s.policies.recheckPoliciesAsExternalCluster(m, object, related, req.Rules, result)
+		// A topic that passes the policies here may still be refused by the admission webhook if its cluster is external (has no
+		// Kafka resource). Record such a topic, so that suggestExternalClusterFlag can add a note to the report.
+		s.policies.recordIfRefusedAsExternal(m, object, related, req.Rules, result)
 	}
 	return append(messages, m.messages(m.dropUnreliableFindings(slices.Concat(m.loadFindings, result.Refusals, result.Warnings)))...), l
 }

@@ -101,11 +101,11 @@ func readStored(ctx context.Context, store Store, namespace string) (c fileConte
 	return c, deniedKinds, err
 }
 
-// keepOnlyManagerAmongDuplicates filters the KafkaTopics that t is checked against. Several KafkaTopics may name the same topic in
+// dropNonManagingDuplicates filters the KafkaTopics that t is checked against. Several KafkaTopics may name the same topic in
 // Kafka as t, but only one KafkaTopic manages that topic. The function drops all of them except the manager. As a result, each
 // duplicate is reported as conflicting with the manager, but not the other way around. Otherwise the report would advise deleting
 // the managing KafkaTopic too.
-func keepOnlyManagerAmongDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
+func dropNonManagingDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
 	// A Claim is a KafkaTopic's bid to manage a topic, and ClaimedName is that topic's name in Kafka. The UID of the current
 	// manager is passed as empty, because only the running operator knows it.
 	var contenders []topicplan.Claim

@@ -22,9 +22,9 @@ type document struct {
 	text []byte
 
 	// isTemplate is true if the document was a template, such as a Helm template. text is then what remains when the template
-	// syntax is removed (see stripTemplateSyntax). lostTemplateFields is true if fields were dropped in the process, such as
+	// syntax is removed (see stripTemplateSyntax). hasDroppedFields is true if fields were dropped in the process, such as
 	// conditional ones.
-	isTemplate, lostTemplateFields bool
+	isTemplate, hasDroppedFields bool
 	// usedFastYAMLParser is true if the text is plain enough for simpleYAMLToJSON, the fast path for converting YAML to JSON.
 	usedFastYAMLParser bool
 

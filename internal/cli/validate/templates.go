@@ -77,7 +77,7 @@ func (d *document) stripTemplateSyntax() *document {
 			droppedIndent = math.MaxInt
 		}
 	}
-	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), isTemplate: true, lostTemplateFields: partial}
+	return &document{line: d.line, text: []byte(strings.Join(lines, "\n")), isTemplate: true, hasDroppedFields: partial}
 }
 
 // replaceActions replaces each template action with a mark or a placeholder. It keeps the line breaks within an action.

@@ -26,12 +26,13 @@ type restoreInfo struct {
 // sharedLabels holds one label map per cluster, which all stubs of that cluster share.
 type sharedLabels map[string]map[string]string
 
-// reduceToStub replaces a manifest's KafkaTopic with a stub, if stubTopics is true. The stub has only the fields that the checks
-// of other objects read. The complete topic is decoded again from its text when it is needed, which saves memory, because the
-// text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics come in thousands.
-func (m *manifest) reduceToStub(stubTopics bool, labels sharedLabels) {
+// reduceToStub replaces a manifest's KafkaTopic with a stub. If shouldReduceTopics is false, the topic is kept whole. The stub
+// has only the fields that the checks of other objects read. The complete topic is decoded again from its text when it is needed,
+// which saves memory, because the text is much smaller than the decoded maps. Other kinds are kept whole, since only KafkaTopics
+// come in thousands.
+func (m *manifest) reduceToStub(shouldReduceTopics bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
-	if !ok || !stubTopics {
+	if !ok || !shouldReduceTopics {
 		m.restoreInfo.raw = nil
 		return
 	}

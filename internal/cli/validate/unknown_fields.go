@@ -66,9 +66,10 @@ func (m *manifest) usesSluiceCRDs(l *relatedLookup) bool {
 		// fails.
 		kafka, _ := (&relatedLookup{set: l.set, subject: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
-			// A KafkaTopic whose Kafka is not found is also checked against Sluice's CRD, because topics are often stored apart
-			// from their Kafka, and an external cluster has no Kafka resource. This requires that the topic could be decoded: the
-			// rules for topics then run, and refuse anything that would not work with Sluice.
+			// If a KafkaTopic could be decoded but its Kafka is not found, the topic is also checked against Sluice's CRD. Topics
+			// are often stored apart from their Kafka, and an external cluster has no Kafka resource. The more permissive CRD is
+			// safe here, because the rules for topics run on every decoded topic, and refuse anything that would not work with
+			// Sluice.
 			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice ||
 				slices.Contains(l.externalClusters, cluster)
 		}
@@ -101,6 +102,7 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 		return nil, nil
 	}
 	for _, m := range manifests {
+		// Which operator manages the resource is not known yet, so check against Strimzi's CRDs, which are the stricter ones.
 		if m.schemaCheck.object == nil || len(m.schemaCheck.findings(false)) == 0 {
 			continue
 		}

@@ -56,7 +56,7 @@ func (c *BrokerChange) diffCordon(f File, config observed.Config, features obser
 	case !ok:
 		c.CordonState = CordonUnobserved
 		c.CordonReason = fmt.Sprintf("the cluster's metadata version could not be read: %v", features.Err())
-	case !finalized.Cordons():
+	case !finalized.Cordons(): // Cordons reports whether the metadata version supports cordons
 		// This applies even if the file already has the cordon, because the cordon has no effect at this metadata version.
 		c.CordonState = CordonAwaitsMetadataVersion
 		c.CordonReason = fmt.Sprintf("brokers can be cordoned from metadata version 4.3-IV0 on: the cluster is at %s", finalized.MetadataVersion)
@@ -123,8 +123,8 @@ func desiredCordon(in Input) string {
 // firstVersionWithCordons is the first Kafka version that can cordon a broker (KIP-1066).
 var firstVersionWithCordons = version.MustParseGeneric("4.3.0")
 
-// CanCordon reports whether a version of Kafka can cordon brokers. Its metadata version has
-// to allow it, too: see observed.Features.Cordons.
+// CanCordon reports whether a version of Kafka can cordon brokers. The cluster's metadata version must support cordons too, which
+// observed.Features.Cordons reports.
 func CanCordon(kafkaVersion string) bool {
 	v, err := version.ParseGeneric(kafkaVersion)
 	return err == nil && v.AtLeast(firstVersionWithCordons)

@@ -20,6 +20,7 @@ func Pending(files []File, live LiveConfig) (configs map[string]bool, known bool
 	for _, f := range files {
 		if live.Brokers[f.Node.ID].Known() {
 			known = true
+			// Options lists the operations that set or delete this broker's own dynamic configs.
 			add(DiffBroker(f, live).Options)
 		}
 	}

@@ -25,7 +25,8 @@ type Op struct {
 	Reason string
 }
 
-// BrokerChange lists the changes to one broker's dynamic configs. Cordon and Options are sent in separate Admin API requests.
+// BrokerChange lists the changes to one broker's dynamic configs. It has two lists of operations, which are sent in separate
+// Admin API requests: Cordon for cordoned.log.dirs, and Options for all other configs.
 type BrokerChange struct {
 	// CordonState says what to do about the broker's cordon (cordoned.log.dirs, which keeps new replicas away), and
 	// CordonReason why.
@@ -36,7 +37,7 @@ type BrokerChange struct {
 	Cordon []Op
 	// Options has the operations on all other configs, sorted by name.
 	Options []Op
-	// Unobserved is the reason why the broker could not be observed, or nil.
+	// Unobserved is the error from reading the broker's live configs, or nil if they were read.
 	Unobserved error
 }
 

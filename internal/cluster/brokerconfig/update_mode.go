@@ -76,7 +76,8 @@ func hasAnyPrefix(name string, prefixes []string) bool {
 //   - The configs that are reserved for the operator, which include all secrets.
 //   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
 func isRestartOnly(name string) bool {
-	// MatchingPrefix returns the reserved prefix that the name matches. The zero value makes no exceptions for a particular Kafka.
+	// MatchingPrefix returns the reserved prefix that the name matches. An empty ReservedConfigs ignores the exceptions that
+	// depend on a Kafka resource, such as the connection limits that a user may set for its listeners.
 	return ReservedConfigs{}.MatchingPrefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 

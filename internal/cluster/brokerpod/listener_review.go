@@ -75,6 +75,8 @@ func ReviewListener(kafka *apiv1.Kafka, l apiv1.KafkaListener, brokers []Broker)
 		}
 		brokerEntry, _ := c.ForBroker(b.Node) // an error would be about the advertised address, which is not needed here
 		addConflicts(conflicts, brokerEntry.ServiceConfiguration, templates.decode(raw), templateName)
+		// WrittenAnnotations returns the annotations as the user wrote them in the listener. Unlike in brokerEntry, variables
+		// such as {nodeId} are not expanded, so a key that contains a variable is the same for all brokers.
 		keys[i] = keysOf(c.WrittenAnnotations(b.ID), templates.decode(raw).Annotations)
 	}
 	bootstrapTemplate := templates.decode(kafkaTemplate.ExternalBootstrapService)

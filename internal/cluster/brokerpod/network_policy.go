@@ -16,7 +16,8 @@ import (
 // nodes, so it is restricted like them.
 const istioTunnelPort = 15008
 
-// operatorLabels are the labels of the operator's pods in Sluice's Helm chart.
+// operatorLabels are the labels of the operator's pods in Sluice's Helm chart. The app name is "sluice", which is also the value
+// of apiv1.FieldManager.
 var operatorLabels = map[string]string{"app.kubernetes.io/name": apiv1.FieldManager}
 
 // userOperatorLabels returns the labels that a pod of Strimzi's user operator needs in order to connect to the brokers.
@@ -36,10 +37,11 @@ func NetworkPolicyName(cluster string) string { return cluster + "-network-polic
 //   - The other listeners and the metrics port are open to everyone.
 //   - All remaining ports are closed.
 //
-// temporaryPorts adds the extra ports that nodes use while a running cluster is switched to TLS. Any error wraps ErrInvalid.
-func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
+// If withTemporaryPorts is true, the policy also covers the extra ports that nodes use while a running cluster is switched to
+// TLS. Any error wraps ErrInvalid.
+func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, withTemporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
 	f := &faultCollector{}
-	policy := networkPolicy(kafka, operatorNamespace, brokerconfig.InternalPorts(temporaryPorts), f)
+	policy := networkPolicy(kafka, operatorNamespace, brokerconfig.InternalPorts(withTemporaryPorts), f)
 	if err := f.err(); err != nil {
 		return nil, err
 	}
@@ -64,6 +66,8 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, internalPorts [
 	}
 	var unrestrictedPorts []int32
 	for i, l := range kafka.Spec.Kafka.Listeners {
+		// A field reference is tied to the faultCollector that created it, so decodeObject can report invalid JSON in the field
+		// to f.
 		path := f.kafkaField(kafka, "listeners").index(i).child("networkPolicyPeers")
 		peers := decodeObject[[]networkingv1.NetworkPolicyPeer](l.NetworkPolicyPeers, path)
 		if peers == nil || len(*peers) == 0 {

@@ -25,7 +25,8 @@ func DisruptionBudget(kafka *apiv1.Kafka, existingPods int) (*policyv1.PodDisrup
 func disruptionBudget(kafka *apiv1.Kafka, existingPods int, f *faultCollector) *policyv1.PodDisruptionBudget {
 	pdb := &policyv1.PodDisruptionBudget{
 		ObjectMeta: ObjectMetaForKafka(kafka, BudgetName(kafka.Name)),
-		Spec:       BudgetSpec(kafka.Name, existingPods, rolling.Evictions{Open: true}),
+		// Open means that any pod may be evicted, one at a time.
+		Spec: BudgetSpec(kafka.Name, existingPods, rolling.Evictions{Open: true}),
 	}
 	if t := kafka.Spec.Kafka.Template; t != nil && t.PodDisruptionBudget != nil {
 		applyMetadataTemplate(&pdb.ObjectMeta, t.PodDisruptionBudget.Metadata, f.kafkaTemplateField(kafka, "podDisruptionBudget"))

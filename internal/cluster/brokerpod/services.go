@@ -32,16 +32,16 @@ func portName(l apiv1.KafkaListener) string {
 }
 
 // Services returns a cluster's headless Service and its bootstrap Service, in this order. The headless Service publishes pods
-// before they are ready, because nodes must resolve the controllers' names in order to become ready. With temporaryPorts, it
-// also lists the extra ports that nodes use while a running cluster is switched to TLS. Istio needs that: its sidecars apply
-// their mutual TLS only to ports that a headless Service lists. Any error wraps ErrInvalid.
-func Services(kafka *apiv1.Kafka, temporaryPorts bool) ([]*corev1.Service, error) {
+// before they are ready, because nodes must resolve the controllers' names in order to become ready. If withTemporaryPorts is
+// true, the headless Service also lists the extra ports that nodes use while a running cluster is switched to TLS. Istio needs
+// that: its sidecars apply their mutual TLS only to ports that a headless Service lists. Any error wraps ErrInvalid.
+func Services(kafka *apiv1.Kafka, withTemporaryPorts bool) ([]*corev1.Service, error) {
 	f := &faultCollector{}
 	all := internalServices(kafka, f)
 	if err := f.err(); err != nil {
 		return nil, err
 	}
-	if temporaryPorts {
+	if withTemporaryPorts {
 		// These names cannot collide with a listener's port name, because a listener's name contains no dash.
 		all[0].Spec.Ports = append(all[0].Spec.Ports,
 			servicePort("tcp-temp-ctrl", brokerconfig.TemporaryControlPlanePort), servicePort("tcp-temp-repl", brokerconfig.TemporaryReplicationPort))

@@ -71,7 +71,7 @@ func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
 		a.trustCandidates = slices.Clone(a.currentTrust) // keep the trusted CAs until the user has repaired the Secret
 		return
 	}
-	a.userChain = slices.Concat(bottom[:1], chainAbove(bottom[0], bundle))
+	a.providedCAChain = slices.Concat(bottom[:1], chainAbove(bottom[0], bundle))
 	if a.currentSigner != nil && c.isKeyOmitted(a) && !containsCA(slices.Concat(a.trustCandidates, bundle), a.currentSigner.ca) {
 		// Sluice signs with its own copy of the CA's key pair. The user has removed that CA, so the copy must stop signing.
 		a.currentSigner = nil
@@ -79,6 +79,8 @@ func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
 }
 
 // isKeyOmitted reports whether the user has provided no key at all, as opposed to a key that cannot be used.
+// UnlabeledOrForeignSecrets lists the Secrets that exist but were not read, because they lack the cluster's labels or have
+// another owner. Such a Secret may contain a key, so the key does not count as omitted.
 func (c *cluster) isKeyOmitted(a *authority) bool {
 	return !c.hasPrivateKey(a) && !slices.Contains(c.UnlabeledOrForeignSecrets, a.name)
 }

@@ -74,10 +74,11 @@ type Decision struct {
 	Reissue []*certmanagerv1.Certificate
 	// Unused are certificates, issuers and Secrets that no node needs any more.
 	Unused []Object
-	// ClientsTrust are the CA certificates, in PEM form, by which clients verify the brokers.
+	// ClientsTrust is the PEM bundle of the CAs with which clients verify the brokers. It is not about the clients CA, which
+	// signs the certificates of Kafka users.
 	ClientsTrust string
-	// Unverified names the Secrets with certificates of the custom issuer that a client would reject if it trusts
-	// ClientsTrust.
+	// Unverified lists Secrets by name. Each holds a certificate from the custom issuer, and a client that trusts ClientsTrust
+	// would reject that certificate.
 	Unverified []string
 	// CoversExternalHosts reports, by node ID, whether the certificate in the node's Secret includes all of the node's
 	// ExternalHosts. The map is nil if Secrets cannot be read.
@@ -122,7 +123,7 @@ func Decide(in Input) Decision {
 	c.observeChains(clusterCA)
 	constraintWarnings := c.applyNameConstraints(clusterCA)
 	trustedByClients := c.casTrustedByClients(clusterCA)
-	reissueByIssuer, issuerWarning := c.checkIssuerCAExpiry(trustedByClients)
+	customIssuerCertsToReissue, issuerWarning := c.checkIssuerCAExpiry(trustedByClients)
 
 	d := Decision{FirstExpiry: c.firstExpiry(clusterCA, clientsCA), Released: c.secretsToDisown(clusterCA, clientsCA),
 		ForbiddenHosts: c.forbiddenHosts}
@@ -133,7 +134,7 @@ func Decide(in Input) Decision {
 		for _, cert := range c.certificates {
 			d.Objects = append(d.Objects, cert.desired)
 		}
-		d.Reissue = slices.Concat(c.certificatesToReissue(clusterCA), reissueByIssuer)
+		d.Reissue = slices.Concat(c.certificatesToReissue(clusterCA), customIssuerCertsToReissue)
 	}
 	published := c.publishedClusterCASecret(clusterCA, trustedByClients)
 	for _, s := range []*corev1.Secret{c.signingSecret(clusterCA), c.signingSecret(clientsCA),

@@ -54,11 +54,11 @@ func (c *cluster) groupByState() map[certState]*certGroup {
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 	for _, cert := range c.certificates {
 		if cert.issuedCert != nil {
-			first = earlier(first, cert.firstExpiryInChain())
+			first = earlier(first, cert.validUntil())
 		}
 	}
 	for _, a := range authorities {
-		first = earlier(first, earliestExpiry(a.userChain))
+		first = earlier(first, earliestExpiry(a.providedCAChain))
 		if a.desiredSigner != nil && a.isUserProvided {
 			first = earlier(first, earliestExpiry(a.desiredSigner.chain()))
 		}

@@ -43,7 +43,9 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	if len(expiring) == 0 {
 		return nil, Warning{}
 	}
-	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.firstExpiryInChain().Compare(b.firstExpiryInChain()) })
+	// cert.chain has only the CAs above a certificate. validUntil is the certificate's own expiry or the earliest expiry of these
+	// CAs, whichever comes first.
+	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.validUntil().Compare(b.validUntil()) })
 	ca := firstToExpire(probe.chain)
 	subject := "the CA " + formatSubject(ca) + " of " + c.customIssuer.Kind + " " + c.customIssuer.Name
 	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
@@ -59,7 +61,7 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	var reissue []*certmanagerv1.Certificate
 	for _, cert := range expiring {
 		// The certificate has an older chain if another certificate was requested later and came with a longer-lived chain.
-		hasOlderChain := cert.firstExpiryInChain().Before(earliestExpiry(longestLived.chain)) &&
+		hasOlderChain := cert.validUntil().Before(earliestExpiry(longestLived.chain)) &&
 			c.lastRequestTime(cert).Before(c.lastRequestTime(longestLived))
 		isProbeDue := cert == probe && !c.Now.Before(retryAt)
 		if (hasOlderChain || isProbeDue) && cert.live != nil && !c.isBeingIssued(cert.live) {

@@ -114,9 +114,9 @@ func (p *keyPair) chain() []*x509.Certificate {
 	return slices.Concat([]*x509.Certificate{p.ca}, p.parents)
 }
 
-// readCA parses the certificate and the key of a CA in PEM form. It returns nil if they are invalid, if the certificate may
+// parseCAKeyPair parses the certificate and the key of a CA in PEM form. It returns nil if they are invalid, if the certificate may
 // not sign other certificates, or if it has expired by now.
-func readCA(certificate, key []byte, now time.Time) *keyPair {
+func parseCAKeyPair(certificate, key []byte, now time.Time) *keyPair {
 	pair, err := tlskeys.Read(certificate, key)
 	if err != nil || !canSign(pair.Leaf) || !pair.Leaf.NotAfter.After(now) {
 		return nil

@@ -140,7 +140,7 @@ func (c *cluster) hostsForbiddenByNewCA(a *authority) []string {
 		return nil
 	}
 	for _, n := range c.Nodes {
-		if hosts := hostsForbiddenBy(a.userChain, c.internalHosts(n)); len(hosts) > 0 {
+		if hosts := hostsForbiddenBy(a.providedCAChain, c.internalHosts(n)); len(hosts) > 0 {
 			return hosts
 		}
 	}

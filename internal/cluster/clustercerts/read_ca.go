@@ -10,8 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// This file reads the state of the cluster CA and of the clients CA. The sources are each CA's Secrets, and the trust
-// ConfigMap, from which the nodes load the CAs that they trust.
+// This file reads the state of the cluster CA and of the clients CA. The sources are each CA's Secrets, and the trust ConfigMap,
+// from which the nodes load the CAs that they trust. A generated CA has three Secrets: cert-manager writes the newest key pair to
+// <name>-issued, <name> has the key pair that currently signs, and <name>-cert has only certificates. The two key pairs differ
+// while the CA is being replaced.
 
 // observeClusterCA returns the observed state of the CA that signs the nodes' certificates. An old CA stays trusted until
 // all certificates that it signed have been replaced.
@@ -28,9 +30,9 @@ func (c *cluster) observeClusterCA() *authority {
 		a.trustCandidates = c.recoverIssuingCAs()
 	}
 	a.isStillNeeded = func(*x509.Certificate) bool {
-		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node.
-		// trackPropagation records in oldCAUnusedSince when its condition became true, and returns true once propagationDelay
-		// has passed since then.
+		// Old CAs are needed until every certificate is from the current CA and has had time to reach its node. The second
+		// argument of trackPropagation says whether the old CAs are unused. The call returns true once they have been unused for
+		// propagationDelay, and keeps the start of that period in oldCAUnusedSince.
 		return !c.trackPropagation(&a.oldCAUnusedSince,
 			c.nodesReceiveUpdates() && a.keepsCurrentSigner() && !slices.ContainsFunc(c.certificates, a.needsReissue))
 	}
@@ -74,8 +76,9 @@ func (c *cluster) observeClientsCA() *authority {
 		if !ca.NotAfter.After(c.Now) {
 			return false
 		}
-		// Clients must switch to certificates from the new CA before this old CA expires.
-		if !containsCA(a.userChain, ca) {
+		// Clients must switch to certificates from the new CA before this old CA expires. The current user-provided CA and its
+		// parents (providedCAChain) are not being replaced, so they set no deadline.
+		if !containsCA(a.providedCAChain, ca) {
 			a.clientSwitchDeadline = earlier(a.clientSwitchDeadline, ca.NotAfter)
 		}
 		return true
@@ -95,7 +98,7 @@ func (c *cluster) observeAuthority(name, trustFile string) *authority {
 	} else if a.newestKeyPair, a.currentSigner = c.readKeyPair(issuedSecretName(name)), c.readKeyPair(name); a.currentSigner == nil {
 		// Strimzi may have created the CA. It stores the key in ca.key of the Secret <name>, and the certificate in the
 		// Secret <name>-cert.
-		a.currentSigner = readCA(c.secretData(caCertSecretName(name), entryCACert), c.secretData(name, entryCAKey), c.Now)
+		a.currentSigner = parseCAKeyPair(c.secretData(caCertSecretName(name), entryCACert), c.secretData(name, entryCAKey), c.Now)
 	}
 	// The operator lets a CA sign only after the nodes trust it. So if the signing Secret has a CA that the nodes do not
 	// trust, someone else must have written it there, and it is ignored.
@@ -115,7 +118,7 @@ func (c *cluster) currentlyTrustedCAs(trustFile string) []*x509.Certificate {
 
 // readKeyPair returns the CA in the tls.crt and tls.key entries of a Secret, or nil if that CA cannot sign.
 func (c *cluster) readKeyPair(secret string) *keyPair {
-	return readCA(c.secretData(secret, corev1.TLSCertKey), c.secretData(secret, corev1.TLSPrivateKeyKey), c.Now)
+	return parseCAKeyPair(c.secretData(secret, corev1.TLSCertKey), c.secretData(secret, corev1.TLSPrivateKeyKey), c.Now)
 }
 
 // signingSecretName is the name of the Secret from which the Issuer of a CA takes its key pair.

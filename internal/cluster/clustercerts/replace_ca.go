@@ -30,14 +30,15 @@ type authority struct {
 	// expired, or nil if it cannot be read.
 	isUserProvided  bool
 	providedKeyPair *keyPair
-	// userChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
+	// providedCAChain is the user's current CA certificate, followed by its chain. For a clients CA it is set even if there is no
 	// key.
-	userChain []*x509.Certificate
+	providedCAChain []*x509.Certificate
 	// forbiddenHosts lists hosts that the nodes need and that the name constraints of the user's CA forbid. If there are
 	// any, the user's key pair does not sign.
 	forbiddenHosts []string
-	// ignoredRoots lists the root CAs in the user's Secret that the brokers do not trust. Brokers must trust only the CA at
-	// the bottom of a chain. If an intermediate CA is missing from the Secret, a root could be mistaken for such a CA (see
+	// ignoredRoots lists the root CAs that are left out of the brokers' trust store because their entry in the user's Secret has
+	// an incomplete chain. Of the chain root -> intermediate -> users-ca, brokers must trust only users-ca. If the intermediate
+	// is missing, the root looks like a separate CA that signs users' certificates, but may be a parent of users-ca (see
 	// bottomCAs).
 	ignoredRoots []*x509.Certificate
 	// trustFile is the entry, such as cluster-ca.crt, in which the trust ConfigMap lists the trusted certificates of this CA.
@@ -140,8 +141,9 @@ func (c *cluster) isAboutToExpire(ca *x509.Certificate) bool {
 	return !c.Now.Before(replacementDeadline(ca))
 }
 
-// shouldPostponeKeySwitch reports whether the current CA keeps signing although cert-manager has issued a CA with another
-// key. The new CA is already published, and the delay gives clients time to load it. The keys differ in two cases:
+// shouldPostponeKeySwitch reports whether the current CA keeps signing although cert-manager has issued a CA with another key.
+// The new CA's certificate is already in the Secret <CA name>-cert, from which clients get the CAs to trust, and the delay gives
+// them time to load it. The keys differ in two cases:
 //
 //   - Strimzi created the current CA. cert-manager does not take over that key, but generates its own.
 //   - cert-manager's Secret <CA name>-issued was lost, so cert-manager generated a new key.

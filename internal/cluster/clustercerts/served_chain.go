@@ -52,8 +52,8 @@ func buildChainAsClient(firstSigner signer, sent, trusted []*x509.Certificate) [
 	return chainFrom(firstSigner, slices.Concat(roots, latestExpiryFirst(sent), latestExpiryFirst(trusted)))
 }
 
-// firstExpiryInChain returns when clients begin to reject a certificate: when the certificate or a CA in its chain expires.
-func (cert *certificate) firstExpiryInChain() time.Time {
+// validUntil returns when clients begin to reject a certificate: when the certificate or a CA in its chain expires.
+func (cert *certificate) validUntil() time.Time {
 	return earlier(cert.issuedCert.notAfter, earliestExpiry(cert.chain))
 }
 
@@ -90,8 +90,8 @@ func (c *cluster) expiryWarning(subject string, expiry time.Time, fix string) Wa
 // that CA.
 func (c *cluster) previousCAExpiryWarning(clusterCA *authority) Warning {
 	for _, cert := range c.certificates {
-		if cert.isFromClusterCA && c.isLimitedByExpiringCA(cert) && cert.firstExpiryInChain().Before(earliestExpiry(clusterCA.userChain)) {
-			return c.expiryWarning("the previous CA certificate in Secret "+cert.desired.Spec.SecretName, cert.firstExpiryInChain(),
+		if cert.isFromClusterCA && c.isLimitedByExpiringCA(cert) && cert.validUntil().Before(earliestExpiry(clusterCA.providedCAChain)) {
+			return c.expiryWarning("the previous CA certificate in Secret "+cert.desired.Spec.SecretName, cert.validUntil(),
 				"if the certificate is not issued again within minutes, check that cert-manager runs")
 		}
 	}

@@ -43,9 +43,10 @@ func DeclaresUserProvidedCA(k *apiv1.Kafka, secret string) bool {
 //   - Its signing copy exists. The CA thus stays user-provided while the user's Secrets are missing or being edited.
 //   - The CA is declared, and somebody other than the operator wrote one of its Secrets, whatever that Secret contains.
 //   - The CA is declared, and the cluster has no generated CA. The operator then waits for any missing Secrets.
-//   - Its Secrets contain a certificate that cert-manager cannot have generated: an intermediate CA or, if the CA is
-//     declared, a root CA with a subject that Sluice does not request. This case also covers Secrets that an older version of
-//     the operator has written.
+//   - Its Secrets contain an intermediate certificate. cert-manager generates only root certificates for Sluice.
+//   - The CA is declared, and its Secrets contain a root certificate whose subject differs from the subject that Sluice requests.
+//
+// The last two cases also cover Secrets that an older version of the operator has written.
 func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
 	declared, published := DeclaresUserProvidedCA(c.Kafka, name), caCertSecretName(name)
 	if c.Secrets[userCACopySecretName(name)] != nil ||
@@ -92,7 +93,8 @@ func (c *cluster) isGeneratedCA(ca *x509.Certificate, name string) bool {
 // pairWithUserKey pairs a CA certificate, even an expired one, with the user's private key. It returns nil if they do not
 // match.
 func (c *cluster) pairWithUserKey(ca *x509.Certificate, name string) *keyPair {
-	return readCA(encodeCertificates(ca), c.secretData(name, entryCAKey), time.Time{})
+	// No certificate has expired at the zero time, so passing that time turns off the expiry check.
+	return parseCAKeyPair(encodeCertificates(ca), c.secretData(name, entryCAKey), time.Time{})
 }
 
 // readUserKeyPair returns the user's private key with the matching certificate and its chain, or nil if no certificate
@@ -117,7 +119,7 @@ func (c *cluster) readUserKeyPair(name string) *keyPair {
 // names. a.currentSigner is normally read from the signing copy.
 func (c *cluster) observeUserProvidedCA(a *authority) {
 	if a.providedKeyPair = c.readUserKeyPair(a.name); a.providedKeyPair != nil {
-		a.userChain = a.providedKeyPair.chain()
+		a.providedCAChain = a.providedKeyPair.chain()
 		a.forbiddenHosts = c.hostsForbiddenByNewCA(a)
 		if a.providedKeyPair.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
 			a.newestKeyPair = a.providedKeyPair

@@ -41,7 +41,7 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 			fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
 				published, words.List(a.forbiddenHosts, words.DefaultListLimit), c.Kafka.Namespace)})
 	}
-	if ca := firstToExpire(a.userChain); ca != nil && c.isDueForRenewal(ca) {
+	if ca := firstToExpire(a.providedCAChain); ca != nil && c.isDueForRenewal(ca) {
 		warnings = append(warnings, c.expiryWarning("your own CA or its chain", ca.NotAfter, "renew it in Secret "+published))
 	}
 	return warnings
@@ -51,7 +51,9 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 // message is empty if the user's key pair is readable. It is also empty if the user has left out the key of a clients CA on
 // purpose, because brokers need only the certificate to verify clients.
 func (c *cluster) describeUnreadableCA(a *authority) string {
-	isTrustedWithoutKey := len(a.userChain) > 0 && a.desiredSigner == nil
+	// desiredSigner is the key pair that will sign after this reconciliation. While the user's key pair is unreadable, that is
+	// the operator's last valid copy, or nil if there is no copy.
+	isTrustedWithoutKey := len(a.providedCAChain) > 0 && a.desiredSigner == nil
 	if a.providedKeyPair != nil || isTrustedWithoutKey && c.isKeyOmitted(a) {
 		return ""
 	}

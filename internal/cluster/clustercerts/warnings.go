@@ -14,10 +14,10 @@ import (
 var secretsUnreadableWarning = Warning{"CertificatesUnknown",
 	"the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"}
 
-// warnings returns the warnings about the cluster's certificates and CAs. A warning that does not apply has an empty message,
-// and the caller drops it. The warnings are derived from the contents of the Secrets, because the status of a Certificate
-// goes stale if cert-manager stops. untrustedSecrets names the Secrets with a certificate from the user's cert-manager issuer
-// that no CA trusted by clients verifies.
+// warnings returns the warnings about the cluster's certificates and CAs. A warning that does not apply has an empty message, and
+// the caller drops it. The warnings are derived from the contents of the Secrets, because the status of a Certificate goes stale
+// if cert-manager stops. untrustedSecrets lists Secrets by name. Each holds a certificate from the user's cert-manager issuer,
+// and clients cannot verify that certificate with the CAs that they trust.
 func (c *cluster) warnings(untrustedSecrets []string, clusterCA, clientsCA *authority) []Warning {
 	groups := c.groupByState()
 	if clusterCA.cannotSign() && clusterCA.newestKeyPair == nil {

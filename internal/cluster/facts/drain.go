@@ -61,9 +61,10 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 			cluster.Incoming += bytes
 			rack.addRackBoundData(b, bytes)
 		case b.Cordoned != nil && *b.Cordoned && !b.Draining:
-			// A cordoned broker gets no replicas, so it is no destination. A Draining broker that is not in drain.Leaving
-			// does count as a destination: it was cordoned for an earlier scale-down, and the scale-down that is estimated
-			// here keeps it.
+			// A cordoned broker gets no replicas, so it is no destination. The exception is a Draining broker, whose cordon
+			// belongs to a scale-down in progress. For example, a user scales from 5 brokers to 3, so brokers 3 and 4 are
+			// Draining, and then changes the count to 4. Only broker 4 is in drain.Leaving. Broker 3 will be uncordoned, so it
+			// counts as a destination.
 		default:
 			cluster.addBroker(b, drain.DiskLimit)
 			rack.addBroker(b, drain.DiskLimit)

@@ -121,7 +121,8 @@ func (c *Cluster) readThrottles(ctx context.Context, kafka Kafka) {
 	for _, topic := range slices.Sorted(maps.Keys(throttlesByTopic)) {
 		err = cmp.Or(err, throttlesByTopic[topic].Err())
 		replicas, _ := throttlesByTopic[topic].Get()
-		// OfCopies keeps the throttles that were set for a reassignment, and drops permanent throttles such as wildcards.
+		// A reassignment throttles the replicas that it copies to other brokers. OfCopies returns only the throttles of these
+		// copies, and drops permanent throttles such as wildcards.
 		if len(replicas.OfCopies().Followers) > 0 {
 			throttledForMoves = append(throttledForMoves, topic)
 		}

@@ -98,7 +98,7 @@ func PartitionsDependingOn(broker int32, partitions []observed.Partition) (onlyC
 		case !slices.Contains(p.Replicas, broker):
 		case len(p.Replicas) == 1:
 			onlyCopy.add(p)
-		case AvailabilityWithout(p, 1, broker) == Offline:
+		case AvailabilityWithout(p, 1 /* min.insync.replicas */, broker) == Offline:
 			othersBehind.add(p)
 		}
 	}

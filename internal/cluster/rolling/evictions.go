@@ -51,8 +51,7 @@ func Evictable(in Input) Evictions {
 	return Evictions{Open: true}
 }
 
-// evictionsBlockedPrefix is followed by the reasons. In these, "node 3" means the Kafka node with ID 3, and "for node 3" says
-// which Kafka node the drain waits for.
+// evictionsBlockedPrefix begins every Evictions.Message. The reasons follow it.
 const evictionsBlockedPrefix = "pods cannot be evicted, so a drain of their Kubernetes nodes waits: "
 
 // evictableWhileRecovering decides on evictions while some nodes are recovering, which means not ready or not in sync. A PDB
@@ -72,6 +71,7 @@ func (c *cluster) evictableWhileRecovering() Evictions {
 			e.Exempt = n.Pod
 		}
 		if len(reasons) < maxListedReasons {
+			// The message reads "... waits: for node 3: it has no pod", where 3 is the ID of a Kafka node.
 			reasons = append(reasons, fmt.Sprintf("for node %d: %s", n.ID, c.describeProblem(n)))
 		}
 	}
@@ -140,6 +140,7 @@ func (in Input) forEvictions() Input {
 	in.isForEviction, in.Nodes = true, slices.Clone(in.Nodes)
 	for i := range in.Nodes {
 		n := &in.Nodes[i]
+		// Clear both reasons for a restart: an outdated pod revision, and an explicit request, such as a manual rolling update.
 		n.DesiredRevision, n.Requested = n.Revision, false
 	}
 	return in

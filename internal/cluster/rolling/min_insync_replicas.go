@@ -48,9 +48,10 @@ func (c *cluster) blockedByUnknownMinISR(n Node, partitions partitionSample) *Wa
 func Topics(in Input) []string {
 	c := newCluster(in)
 	needsISRCheck := map[int32]bool{}
-	// The candidates are sorted by rank: unready nodes, out-of-sync nodes, standby controllers, the active controller, and
-	// brokers. Every rank above rankOutOfSync is for healthy nodes. As in Next, only the lowest of these ranks that has a
-	// candidate is considered. For example, while a standby controller needs a restart, the loop stops before the brokers.
+	// The candidates are sorted by ascending rank. Unready nodes and out-of-sync nodes come first. The healthy nodes follow, with
+	// ranks greater than rankOutOfSync: standby controllers, then the active controller, then brokers. As in Next, a healthy node
+	// is considered only if it has the same rank as the first healthy candidate. For example, while a standby controller needs a
+	// restart, the loop stops before the brokers.
 	var firstHealthy *Node
 	for _, n := range c.restartCandidates() {
 		if firstHealthy != nil && c.rank(*firstHealthy) != c.rank(n) {

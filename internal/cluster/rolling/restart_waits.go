@@ -91,13 +91,13 @@ func (c *cluster) checkPreconditions(n Node) *Wait {
 // isSettling reports whether a node is healthy, but has an IP address so new that clients may not find it yet.
 func (c *cluster) isSettling(n Node) bool { return n.Settling && c.isHealthy(n) }
 
-// findUnreadyUpdatedNode protects an unready node n from a new pod revision that may be broken. If another node already has
-// the desired revision and is not ready, that node is returned, and n has to wait for it. The reason is that n might still
-// recover with its old revision, whereas the new revision could keep it down for good. n does not wait in these cases:
+// findUnreadyUpdatedNode protects an unready node n from a new pod revision that may be broken. If another node already has the
+// desired revision and is not ready, that node is returned, and n has to wait for it. The reason is that n might still recover
+// with its old revision, whereas the new revision could keep it down for good. n waits only if all of the following are true:
 //
-//   - n is ready, or its container keeps crashing.
-//   - The quorum is not known, and n is not just starting up.
-//   - The decision is about an eviction, which does not change a pod's revision.
+//   - The decision is about a restart. An eviction does not change a pod's revision.
+//   - n is unready, but its container is not in a crash loop.
+//   - n is still starting up, or the state of the quorum is known.
 func (c *cluster) findUnreadyUpdatedNode(n Node) (Node, bool) {
 	if c.in.isForEviction || n.State == Ready || n.Failed || !n.Starting && !c.quorum.known {
 		return Node{}, false

@@ -13,13 +13,16 @@ import (
 // below min.insync.replicas and leaves a majority of the controllers caught up. At most one node is restarted at a time: the
 // next node waits until the previous node is ready, in sync and reachable for clients.
 //
-// A node that is already down skips these checks, so that a cluster that a bad configuration has taken down can be repaired.
-// Such a node waits in only two cases: any pod of the cluster is terminating, or the node may still start without a restart.
+// A node that is already down skips these checks, so that a cluster that a bad configuration has taken down can be repaired. Such
+// a node waits in only two cases. It waits while any pod of the cluster is terminating. It also waits if its current pod might
+// still become ready while an already updated pod is unready, because the update could be broken.
 func Next(in Input) Decision {
 	c := newCluster(in)
 	var d Decision
-	// The restart order groups nodes by rank: unhealthy nodes, standby controllers, the active controller, and brokers.
-	// firstHealthy is the first healthy node in that order. If it has to wait, only nodes of the same rank may go before it.
+	// The restart order groups nodes by ascending rank. Unhealthy nodes come first: those that are not serving (rankUnready),
+	// then those that serve but are out of sync (rankOutOfSync). All greater ranks are for healthy nodes: standby controllers,
+	// the active controller, and brokers. firstHealthy is the first healthy node in that order. If it has to wait, only nodes of
+	// the same rank may go before it.
 	var firstHealthy *Node
 	for _, n := range c.restartCandidates() {
 		d.NodesToRestart = append(d.NodesToRestart, n.ID)

@@ -37,7 +37,8 @@ type BrokerReason struct {
 //     ensures that the current partitions were read after the fencing.
 //   - A broker that has received a replica is restored, whether or not it is fenced, because restoring is always safe.
 //
-// If the user has turned the check off (in.Skip), a broker is removed even if it has replicas.
+// in.Skip is true if the user has turned off the check that brokers are empty, with the annotation
+// strimzi.io/skip-broker-scaledown-check. A broker is then removed even if it has replicas.
 func FinishRemoval(in Input) Removal {
 	var removal Removal
 	leaving := brokerids.Union(in.RemovalCommitted) // sorted and without duplicates
@@ -75,7 +76,7 @@ func (in Input) reasonToWait(index brokerIndex, id int32) string {
 		return fmt.Sprintf("its registration could not be read (%v)", in.Observed.Registration.Err())
 	case registered && !broker.Fenced:
 		return "it has stopped, but is not fenced yet"
-	case in.Skip:
+	case in.Skip: // the broker does not have to be empty, so its partitions do not matter
 		return ""
 	case !in.Observed.Partitions.Known():
 		return fmt.Sprintf("the partitions could not be read (%v)", in.Observed.Partitions.Err())

@@ -15,7 +15,7 @@ import (
 // maxListedBrokers is the maximum number of brokers that a condition message describes.
 const maxListedBrokers = 10
 
-// Moves is the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
+// Moves is text: the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
 type Moves string
 
 // The sentences for each party that may move the replicas: Sluice, the user, or nobody.
@@ -26,9 +26,9 @@ const (
 	NobodyMovesReplicas Moves = "The replicas are not being moved: another condition says why, and what to do."
 )
 
-// Message returns the condition message that says which brokers cannot be removed yet, why, and what to do. It is empty if
-// no removal is held back.
-func (d Decision) Message(moves Moves) string {
+// Message returns the condition message that says which brokers cannot be removed yet, why, and what to do. It is empty if no
+// removal is held back. whoMovesReplicas is the sentence to add if a broker still has replicas.
+func (d Decision) Message(whoMovesReplicas Moves) string {
 	if len(d.Held) == 0 {
 		return ""
 	}
@@ -45,7 +45,7 @@ func (d Decision) Message(moves Moves) string {
 	}
 	message := "Brokers are removed once all of them are empty: " + strings.Join(texts, "; ") + "."
 	if awaited[AwaitsDrain] {
-		message += " " + string(moves)
+		message += " " + string(whoMovesReplicas)
 	}
 	for _, a := range adviceByCause {
 		if awaited[a.awaits] {
@@ -108,6 +108,7 @@ func describeReplicas(h Held, example string) string {
 		}
 		parts = append(parts, text)
 	}
+	// Targets is the number of replicas that reassignments are adding to this broker.
 	if h.Targets > 0 {
 		parts = append(parts, "is the target of "+words.Count(h.Targets, "reassignment"))
 	}

@@ -16,13 +16,13 @@ import (
 
 // Decide determines which brokers may be removed. Call it once for each observation of Kafka, in order.
 //
-// A broker is known to be empty after two observations in which it holds no replica, is not the target of a reassignment,
-// and reports no log. The minimum time between the two observations depends on the broker's state, which must stay the same
-// throughout:
+// A broker is known to be empty after two observations in which it holds no replica, is not the target of a reassignment, and
+// reports no log. The broker's state must stay the same throughout, and determines which field of Input gives the minimum time
+// between the two observations:
 //
-//   - Interval, if the broker is cordoned, and an earlier observation already showed the cordon.
-//   - UncordonedInterval, if the cluster does not support cordons.
-//   - UncordonedInterval, if the broker is fenced or not registered.
+//   - If the broker is cordoned, and an earlier observation already showed the cordon, in.Interval applies.
+//   - If the cluster does not support cordons, in.UncordonedInterval applies.
+//   - If the broker is fenced or not registered, in.UncordonedInterval applies too.
 //
 // Earlier observations are discarded if an observation shows a replica. They are also discarded after an incomplete
 // observation, because a new replica or a lifted cordon could have gone unnoticed.
@@ -55,8 +55,8 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	needsDrain := false
 	for _, id := range d.Cordon {
 		obs := brokerObservation{id: id, at: in.Observed.At, partitionsKnown: d.Observed, count: counts[id], index: index}
-		_, isUncommitted := slices.BinarySearch(uncommitted, id)
-		history, held := in.assess(obs, isUncommitted)
+		_, awaitsCommit := slices.BinarySearch(uncommitted, id)
+		history, held := in.assess(obs, awaitsCommit)
 		d.Memory.brokers[id] = history
 		needsDrain = needsDrain || history.hasReplicas
 		if held == nil {
@@ -185,10 +185,10 @@ type brokerObservation struct {
 	index           brokerIndex
 }
 
-// assess adds an observation to a broker's history, and returns the new history. It also returns why the removal has to
-// wait, or nil if the broker may be removed. If the removal is already committed (isUncommitted is false), only the history
-// is updated.
-func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory, *Held) {
+// assess adds an observation to a broker's history, and returns the new history. It also returns why the removal has to wait, or
+// nil if the broker may be removed. awaitsCommit is true until the removal is committed. After the commit, assess only updates
+// the history.
+func (in Input) assess(obs brokerObservation, awaitsCommit bool) (brokerHistory, *Held) {
 	// The state says whether the broker is cordoned, cannot be cordoned, or is fenced. If that is undetermined, awaits says why.
 	state, awaits := obs.index.cordonStateOf(obs.id)
 	previous := in.PreviousEvidence.brokers[obs.id]
@@ -196,7 +196,7 @@ func (in Input) assess(obs brokerObservation, isUncommitted bool) (brokerHistory
 	if obs.partitionsKnown {
 		history.hasReplicas = !obs.count.isEmpty()
 	}
-	if !isUncommitted {
+	if !awaitsCommit {
 		return history, nil
 	}
 	held := &Held{
