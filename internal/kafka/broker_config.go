@@ -18,9 +18,9 @@ import (
 //   - BrokerOptions returns the values of a few named configs, from one reachable broker.
 //   - OptionsOfBrokers returns the values of a few named configs, from every unfenced broker.
 
-// BrokerConfig asks a broker for its configs and their synonyms, with one DescribeConfigs request. Only the broker itself can
-// answer. If the broker is down, the call returns ErrUnreachable within half of Config.Timeout, and usually at once if the
-// broker is fenced.
+// BrokerConfig reads all configs of one given broker, with their synonyms (the value from each config source). It does so
+// with one DescribeConfigs request. Only the broker itself can answer. If the broker is down, the call returns ErrUnreachable
+// within half of Config.Timeout, and usually at once if the broker is fenced.
 func (c *Client) BrokerConfig(ctx context.Context, broker int32) (config observed.Config, err error) {
 	err = c.askBroker(ctx, broker, func(ctx context.Context, requestor sender) error {
 		config, err = readBrokerConfig(ctx, requestor, strconv.Itoa(int(broker)))
@@ -180,8 +180,9 @@ func (in interner) intern(s string) string {
 	return s
 }
 
-// BrokerOptions reads the effective values of the named broker configs from the reachable broker with the lowest ID. It works
-// with every Kafka version, and omits configs that the version does not have.
+// BrokerOptions reads only the named configs, from only one broker: the reachable broker with the lowest ID. It returns their
+// effective values. To ask every broker, use OptionsOfBrokers. To read all configs of a given broker, use BrokerConfig.
+// BrokerOptions works with every Kafka version, and omits configs that the version does not have.
 //
 // BrokerOptions is meant for occasional use. Its requests are left out of the request metrics (Config.Observe), which are
 // meant to measure the work on topics.
@@ -209,8 +210,8 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 	return nil, fmt.Errorf("read options of a broker: %w", cmp.Or(err, ErrUnusableResponse))
 }
 
-// OptionsOfBrokers is like BrokerOptions, but asks every unfenced broker. It returns each broker's configs, or its error, by
-// broker ID.
+// OptionsOfBrokers reads only the named configs, from every unfenced broker, whereas BrokerOptions asks just one broker. It
+// returns each broker's configs, or its error, by broker ID.
 func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()

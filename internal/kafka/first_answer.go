@@ -21,19 +21,19 @@ func readFromAnyBroker[T any](ctx context.Context, c *Client, ask func(context.C
 	if _, pinned := observed.PinnedBroker(ctx); pinned {
 		return ask(ctx, c.anyBrokerSender())
 	}
-	startIndex := c.brokerRotation.Add(1)
+	firstOffset := c.brokerRotation.Add(1)
 	return observed.FirstAnswer(ctx, hedgeDelay, maxHedgedAttempts, func(ctx context.Context, attempt int) (T, error) {
-		rotation := &anyBroker{c: c, startIndex: startIndex + uint64(attempt)}
+		iterator := &brokerIterator{c: c, offsetInGroup: firstOffset + uint64(attempt)}
 		// Attempts 0, 2, 4... start at a broker that the cluster advertises, and attempts 1, 3, 5... at a bootstrap server,
 		// because either group may be unreachable.
 		//
-		// anyBroker steps through the advertised brokers, and then through the bootstrap servers. With three advertised
-		// brokers, nextStep 0 is an advertised broker, and nextStep 3 is a bootstrap server. startIndex varies which member
-		// of the group is asked.
+		// A brokerIterator visits the advertised brokers first, and then the bootstrap servers. So setting visitedCount to
+		// the number of advertised brokers skips to the bootstrap servers. offsetInGroup selects a server within either
+		// group.
 		if advertisedBrokers := uint64(len(c.kgo.DiscoveredBrokers())); advertisedBrokers > 0 {
-			rotation.startIndex, rotation.nextStep = startIndex+uint64(attempt/2), advertisedBrokers*uint64(attempt%2)
+			iterator.offsetInGroup, iterator.visitedCount = firstOffset+uint64(attempt/2), advertisedBrokers*uint64(attempt%2)
 		}
-		requestor := c.newRotatingSender(rotation)
+		requestor := c.newRotatingSender(iterator)
 		requestor.skipMetrics = attempt > 0 // keep extra attempts out of the metrics: most are canceled, through no fault of Kafka
 		return ask(ctx, requestor)
 	})

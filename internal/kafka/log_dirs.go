@@ -20,8 +20,7 @@ func (c *Client) LogDirs(ctx context.Context, broker int32) ([]observed.LogDir, 
 	return c.readLogDirs(ctx, broker, false)
 }
 
-// Replicas returns a broker's log directories together with the list of replicas in each, which is the field LogDir.Held.
-// LogDirs leaves that list empty. Both methods set LogDir.Replicas, which is only the number of replicas.
+// Replicas is like LogDirs, but also lists the replicas that each log directory holds, in the field LogDir.Held.
 func (c *Client) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
 	return c.readLogDirs(ctx, broker, true)
 }
@@ -73,7 +72,7 @@ func toLogDir(op operation, in *kmsg.DescribeLogDirsResponseDir, listReplicas bo
 	}
 	out := observed.LogDir{Path: in.Dir, Total: in.TotalBytes, Usable: in.UsableBytes, Cordoned: in.IsCordoned}
 	for i := range in.Topics {
-		out.Replicas += int64(len(in.Topics[i].Partitions))
+		out.Replicas += int64(len(in.Topics[i].Partitions)) // the number of replicas, which is set even without listReplicas
 	}
 	if listReplicas {
 		out.Held = make([]observed.Replica, 0, out.Replicas)

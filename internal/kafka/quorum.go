@@ -27,9 +27,10 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 		_ = c.refreshBrokerList(ctx) // if this fails, the bootstrap servers can still be asked
 	}
 	q, err := readFromAnyBroker(ctx, c, describeQuorum)
-	// endsRetries is true if an immediate retry is pointless, and IsRetriable if a later call may succeed. The quorum counts
-	// as hidden only if Kafka will keep refusing: not after NOT_CONTROLLER or failed authentication, for example.
-	if err != nil && endsRetries(err) && !IsRetriable(err) {
+	// The quorum counts as hidden if neither an immediate retry nor a later call can succeed, for example because an ACL is
+	// missing. IsRetriable excludes the errors that may go away later: NOT_CONTROLLER ends after an election, and failed
+	// authentication ends when the credentials are renewed.
+	if err != nil && isImmediateRetryUseless(err) && !IsRetriable(err) {
 		return q, fmt.Errorf("%w: %w", observed.ErrQuorumHidden, err)
 	}
 	return q, err

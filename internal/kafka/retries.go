@@ -65,8 +65,10 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		}
 		lastErr = err
 		s.c.refreshAfterError(err)
-		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
-		if _, pinned := observed.PinnedBroker(ctx); endsRetries(err) || pinned && errors.Is(err, ErrTimeout) {
+		// With observed.WithPinnedBroker, a caller sends all attempts to one broker of its choice. A timeout is then returned
+		// at once, so that the caller can repeat the call with a different broker instead of waiting for the slow broker
+		// again.
+		if _, pinned := observed.PinnedBroker(ctx); isImmediateRetryUseless(err) || pinned && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
@@ -84,9 +86,10 @@ func (c *Client) refreshAfterError(err error) {
 	}
 }
 
-// endsRetries reports whether a sender gives up after this error, because an immediate retry would end in the same way. It is
-// not the opposite of IsRetriable, which says whether a later call may succeed: both are true for ErrAuthentication.
-func endsRetries(err error) bool {
+// isImmediateRetryUseless reports whether a sender gives up after this error, because an immediate retry would end in the
+// same way. It is not the opposite of IsRetriable, which says whether a later call may succeed: both are true for
+// ErrAuthentication.
+func isImmediateRetryUseless(err error) bool {
 	_, answered := errors.AsType[*Error](err)
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
@@ -97,7 +100,7 @@ func endsRetries(err error) bool {
 func (c *Client) detectUnsupportedRequest(ctx context.Context, req kmsg.Request, err error) error {
 	// Return the errors that this package has already classified. Only an error that matches none of these tests may be the
 	// unexported error of franz-go.
-	if err == nil || endsRetries(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
+	if err == nil || isImmediateRetryUseless(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
 	versions, askErr := newAPIVersionsRequest().RequestWith(ctx, c.anyBrokerSender().destination)
@@ -178,12 +181,12 @@ func (f *controllerFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.R
 
 // anyBrokerSender returns a sender for requests that any broker can answer, or forward to the active controller (KIP-590).
 func (c *Client) anyBrokerSender() sender {
-	return c.newRotatingSender(&anyBroker{c: c, startIndex: c.brokerRotation.Add(1)})
+	return c.newRotatingSender(&brokerIterator{c: c, offsetInGroup: c.brokerRotation.Add(1)})
 }
 
 // newRotatingSender returns a sender that makes one attempt for each known broker, but at least defaultAttempts and at most
 // maxAnyBrokerAttempts.
-func (c *Client) newRotatingSender(brokers *anyBroker) sender {
+func (c *Client) newRotatingSender(brokers *brokerIterator) sender {
 	knownBrokers := len(c.kgo.DiscoveredBrokers()) + len(c.kgo.SeedBrokers())
 	return sender{
 		c: c, destination: brokers, attempts: min(max(defaultAttempts, knownBrokers), maxAnyBrokerAttempts),
@@ -191,18 +194,19 @@ func (c *Client) newRotatingSender(brokers *anyBroker) sender {
 	}
 }
 
-// anyBroker sends each attempt of a request to the next broker: first to the brokers from the cluster's latest metadata, and
-// then to the bootstrap servers. It addresses the brokers directly instead of calling kgo.Client.Request, which would cache
-// each Metadata response. That cache can hold up to ten thousand topics, and this package never reads it.
-type anyBroker struct {
+// brokerIterator sends each attempt of a request to the next broker: first to the brokers from the cluster's latest metadata,
+// and then to the bootstrap servers. It addresses the brokers directly instead of calling kgo.Client.Request, which would
+// cache each Metadata response. That cache can hold up to ten thousand topics, and this package never reads it.
+type brokerIterator struct {
 	c *Client
-	// startIndex is the position in the list of brokers at which this request starts. nextStep advances with each
-	// attempt: with three known brokers, steps 0 to 2 go to these brokers, and step 3 to a bootstrap server.
-	startIndex, nextStep uint64
+	// offsetInGroup shifts the order within the brokers and within the bootstrap servers, so that requests start at different
+	// servers. visitedCount grows with each attempt: with three known brokers, the counts 0 to 2 select these brokers, and 3
+	// selects a bootstrap server.
+	offsetInGroup, visitedCount uint64
 }
 
 // Request implements kmsg.Requestor.
-func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+func (a *brokerIterator) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	if id, pinned := observed.PinnedBroker(ctx); pinned {
 		if err := a.c.discoverBroker(ctx, id); err != nil {
 			return nil, err
@@ -210,12 +214,12 @@ func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Respons
 		return oneBroker{c: a.c, id: id}.Request(ctx, req)
 	}
 	brokers, seeds := a.c.kgo.DiscoveredBrokers(), a.c.kgo.SeedBrokers()
-	n := a.nextStep % uint64(len(brokers)+len(seeds))
-	a.nextStep++
+	n := a.visitedCount % uint64(len(brokers)+len(seeds))
+	a.visitedCount++
 	if n < uint64(len(brokers)) {
-		return brokers[(a.startIndex+n)%uint64(len(brokers))].Request(ctx, req)
+		return brokers[(a.offsetInGroup+n)%uint64(len(brokers))].Request(ctx, req)
 	}
-	return seeds[(a.startIndex+n)%uint64(len(seeds))].Request(ctx, req)
+	return seeds[(a.offsetInGroup+n)%uint64(len(seeds))].Request(ctx, req)
 }
 
 // askBroker calls ask with a sender for one specific broker. A dead or hanging broker must not delay the work on other

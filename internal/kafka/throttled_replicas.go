@@ -218,9 +218,9 @@ func (c *Client) applySubtractions(ctx context.Context, changes []TopicConfigCha
 		case config.Entries == nil:
 			topicErrs[change.Name] = removalNotVisibleError(change.Name)
 		case change.hasEntriesLeftIn(config):
-			// Leave out the lists that are "*", because Kafka refuses to append to them. Before rewriteThrottleLists
-			// overwrites a list, it appends a dummy entry and waits for a broker to show it, which proves that the broker's
-			// copy of the list is up to date.
+			// The subtraction had no effect, so rewriteThrottleLists will overwrite the lists. That function first appends a
+			// dummy entry to each list and waits for a broker to show the entry, which proves that the broker's copy is up to
+			// date. Kafka refuses to append to a list that is "*", so such lists are left out.
 			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool {
 				return slices.Contains(config.listValue(op.Name), everyReplica)
 			})

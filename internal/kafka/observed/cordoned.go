@@ -35,8 +35,8 @@ func (c Cluster) isCordonedByConfigFile(id int32) bool {
 	config, _ := c.Configs[id].Get()
 	entry := config[CordonedLogDirs]
 	static, _ := entry.Synonym(CordonedLogDirs, SourceStatic)
-	supportsCordons := features.Cordons()
-	changeIsPending := entry.Awaited // Sluice has just changed the config, and the broker does not report the change yet
+	supportsCordons := features.Cordons() // true if the metadata version is 4.3-IV0 or later
+	changeIsPending := entry.Awaited      // Sluice has just changed the config, and the broker does not report the change yet
 	return supportsCordons && entry.Value == "*" && static == "*" && !changeIsPending
 }
 

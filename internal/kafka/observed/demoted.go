@@ -10,8 +10,8 @@ import "strconv"
 // restarts a broker for it (KafkaConfigurationDiff.removeProperty).
 func DemotionConfigName(broker int32) string { return "sluice.demoted." + strconv.Itoa(int(broker)) }
 
-// Demotes reports whether this one configuration marks the given broker as demoted, that is, whether it contains the
-// DemotionConfigName. It changes nothing. To check the configurations of all brokers, use Cluster.Demoted.
+// Demotes reports whether c contains the config that marks the given broker as demoted (see DemotionConfigName). To check the
+// configurations of all brokers, use Cluster.Demoted.
 func (c Config) Demotes(broker int32) bool {
 	_, marked := c[DemotionConfigName(broker)]
 	return marked

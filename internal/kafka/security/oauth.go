@@ -43,8 +43,9 @@ func (r *secretReader) readOAuth() *OAuth {
 	scope, _ = r.readSetting(KeyOAuthScope, keyJavaScope, KeyOAuthScope, "scope")
 	o.Audience, _ = r.readSetting(KeyOAuthAudience, noAlternativeKey, KeyOAuthAudience)
 	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.readCABundle(KeyOAuthCA)
-	// A key that begins with "oauth.sasl.extension." counts as an OAuth setting. A key that begins with Kafka's "extension_"
-	// does not: without other OAuth settings, it is ignored like any unknown key.
+	// Return nil if the Secret has no OAuth setting. SASL extensions, which are extra name-value pairs sent with the token,
+	// count as a setting if their key has the prefix KeyOAuthExtension ("oauth.sasl.extension."). readExtensions also accepts
+	// Kafka's prefix "extension_", but such a key alone does not turn OAuth on.
 	if o.TokenURL+o.ClientID+secret+o.Audience == "" && len(o.Scopes) == 0 && len(o.CA) == 0 &&
 		!r.hasKeyWithPrefix(KeyOAuthExtension) {
 		return nil

@@ -148,8 +148,8 @@ func (c stableErrorConn) Write(p []byte) (int, error) {
 	return n, withStableAddress(err, c.remote)
 }
 
-// withStableAddress removes the local address from a network error, and replaces the remote address if remote is set. Modifying
-// err in place is safe, because each call creates a new error.
+// withStableAddress removes the local address from a network error, and replaces the remote address if remote is set.
+// Modifying err in place is safe, because package net creates a new net.OpError for each failed Dial, Read or Write.
 func withStableAddress(err error, remote net.Addr) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		op.Source = nil

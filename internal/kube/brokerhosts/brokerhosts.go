@@ -89,7 +89,9 @@ func (h *Hosts) Check(ctx context.Context, host string) error {
 	return err
 }
 
-// Lookup implements transport.Hosts. It returns the IP address, port and TLS settings of a pod that the host refers to.
+// Lookup implements transport.Hosts. It returns the IP address, port and TLS settings of a pod that the host refers to. If
+// the host names a Service, the operator still connects directly to a pod. The Service's port is valid for the pod too,
+// because port and targetPort are equal (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster).
 func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, error) {
 	selector, err := h.parseHost(host)
 	if err != nil {
@@ -122,8 +124,7 @@ type podSelector struct {
 //   - POD.HEADLESS-SERVICE.NAMESPACE.svc selects one pod.
 //   - HEADLESS-SERVICE.NAMESPACE.svc and BOOTSTRAP-SERVICE.NAMESPACE.svc select any broker.
 //
-// A name may end in the cluster domain. Bypassing these Services needs no mapping from a Service port to a targetPort,
-// because the two are equal (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster).
+// A name may end in the cluster domain.
 func (h *Hosts) parseHost(host string) (podSelector, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return podSelector{ip: ip.String()}, nil

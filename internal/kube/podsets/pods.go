@@ -47,8 +47,8 @@ func PodsOf(ctx context.Context, apiReader client.Reader, kafka types.Namespaced
 	return pods, nil
 }
 
-// StrimziControlledPods reports whether Strimzi was in control of a Kafka's pods at its last reconciliation, which shows as a status.pods
-// above zero in any of the Kafka's StrimziPodSets.
+// StrimziControlledPods answers the question "did Strimzi control this Kafka's pods at its last reconciliation?" It returns
+// true if status.pods is above zero in any of the Kafka's StrimziPodSets.
 //
 // Strimzi sets that count after it has created or recognized all pods of the set. If Sluice created one of the pods,
 // Strimzi's reconciliation fails and reports zero pods (reconcile in Strimzi's StrimziPodSetController).

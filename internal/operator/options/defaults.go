@@ -32,7 +32,9 @@ func Default() Operator {
 			Service:          "sluice",
 			Validity:         90 * 24 * time.Hour,
 			PropagationDelay: 30 * time.Second,
-			RetireAfter:      time.Hour,
+			// After a CA rotation, the old CA stays in the webhook configurations this long once the new certificate is
+			// served.
+			RetireAfter: time.Hour,
 		},
 		Topics: Topics{
 			MaxBatchSize:     1000,
@@ -43,15 +45,20 @@ func Default() Operator {
 			AlterableConfig:  topicplan.AlterableAll,
 			UseFinalizers:    true,
 			OnUnreachable:    apiv1.OnUnreachableWait,
-			OrphanAfter:      10 * time.Minute,
+			// If OnUnreachable is set to orphan topics, a deleted KafkaTopic goes away once Kafka has been unreachable this
+			// long. Its topic stays in Kafka.
+			OrphanAfter: 10 * time.Minute,
 		},
 		Clusters: Clusters{
-			ResyncInterval:     2 * time.Minute,
-			EmptyFor:           scaledown.DefaultInterval,
+			ResyncInterval: 2 * time.Minute,
+			// A scale-down removes a cordoned broker (which takes no new replicas) once it has had no replicas for this long.
+			EmptyFor: scaledown.DefaultInterval,
+			// This wait replaces EmptyFor if the broker cannot be cordoned, because it is down or Kafka is older than 4.3.
 			EmptyForUncordoned: scaledown.DefaultUncordonedInterval,
-			ImbalanceFor:       leadership.DefaultImbalanceDuration,
-			Workers:            4,
-			Certificates:       true,
+			// Sluice moves partition leaders once the brokers' traffic has been uneven for this long.
+			ImbalanceFor: leadership.DefaultImbalanceDuration,
+			Workers:      4,
+			Certificates: true,
 			// A rolling restart waits this long after a pod gets its new IP address, so that clients can find the pod:
 			// CoreDNS and the JVM each cache the old address for up to 30 s.
 			SettleTime:    time.Minute,

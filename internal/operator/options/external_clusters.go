@@ -51,7 +51,8 @@ func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
 	if err != nil {
 		return nil, fmt.Errorf("alterableConfig: %q of %q: %w", c.AlterableConfig, c.Name, err)
 	}
-	// Record this cluster's name, so that messages can say where the list of configs comes from.
+	// OfEntry returns a copy of the list that is tagged with this cluster's name, so that messages can say where the list
+	// comes from.
 	return new(alterable.OfEntry(c.Name)), nil
 }
 

@@ -62,6 +62,8 @@ func (s *strimziEnv) readSecretNames(namespace string) {
 	s.handledVariables[varCertificateEntry], s.handledVariables[varPrivateKeyEntry] = true, true
 	if name := s.value(varKeySecret); name != "" {
 		settings.KeySecret = Secret{Namespace: secretNamespace, Name: name}
+		// CertificateKey and KeyKey are names of entries in the Secret's data: the entry with the certificate, such as
+		// "user.crt", and the entry with the private key, such as "user.key".
 		settings.CertificateKey = s.requiredValue(varCertificateEntry,
 			fmt.Sprintf("name the key of the Secret %s that has the client certificate", name))
 		settings.KeyKey = s.requiredValue(varPrivateKeyEntry, fmt.Sprintf("name the key of the Secret %s that has the private key", name))

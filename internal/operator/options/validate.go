@@ -183,11 +183,14 @@ func (o *Operator) checkClusters() error {
 		minimum, maximum time.Duration
 	}{
 		{"cluster-resync-interval", c.ResyncInterval, 5 * time.Second, time.Hour},
+		// ImbalanceFor is how long the brokers' traffic must be uneven before Sluice moves partition leaders.
 		{"imbalance-for", c.ImbalanceFor, time.Minute, 24 * time.Hour},
 		{"settle-time", c.SettleTime, 0, time.Hour},
-		// The minimum leaves time for a broker to tell the controller that it is cordoned (takes no new replicas). The broker
-		// says so in its heartbeat, which it sends every 2 s (broker.heartbeat.interval.ms).
+		// EmptyFor is how long a cordoned broker (which takes no new replicas) must have no replicas before a scale-down
+		// removes it. The minimum leaves time for the broker to tell the controller that it is cordoned. The broker says so
+		// in its heartbeat, which it sends every 2 s (broker.heartbeat.interval.ms).
 		{"empty-for", c.EmptyFor, 5 * time.Second, 24 * time.Hour},
+		// EmptyForUncordoned replaces EmptyFor if the broker cannot be cordoned.
 		{"empty-for-uncordoned", c.EmptyForUncordoned, 10 * time.Second, 24 * time.Hour},
 	} {
 		if d.value < d.minimum || d.value > d.maximum {

@@ -17,6 +17,8 @@ import (
 // Decide returns the next action on the cluster's automatic KafkaRebalances. Call it once for each observation of
 // Kafka.
 func Decide(in Input) Decision {
+	// The retry state (recent failures and the start times of waits) arrives in Input.RetryState, is updated in
+	// Decision.Memory, and comes back with the next call. Its type is Attempts.
 	d := &decider{
 		in: in, Decision: Decision{Memory: in.RetryState},
 		statusState: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in),
@@ -107,7 +109,7 @@ type Input struct {
 	Observed observed.Cluster
 	// NoRebalanceReconciler reports that the operator runs without the Kubernetes controller that executes KafkaRebalances.
 	NoRebalanceReconciler bool
-	// RetryState comes from the previous decision. It is the zero value after the operator starts.
+	// RetryState is the Memory field of the previous Decision. It is the zero value after the operator starts.
 	RetryState Attempts
 }
 
@@ -117,14 +119,15 @@ type Decision struct {
 	Status *apiv1.AutoRebalanceStatus
 	// Action is the change to make to a KafkaRebalance. A decision makes at most one change.
 	Action Action
-	// Moving is the message of the Kafka's Rebalancing condition, and MovingFor is its reason. The message names the brokers
-	// that are being emptied or filled, and the progress. Both are empty if no rebalance is in progress.
+	// Moving is the message of the Kafka's Rebalancing condition, such as "Removing broker 3: 40% moved". MovingFor is the
+	// reason of that condition, such as "RemovingBrokers". Both are empty unless a rebalance is in progress or waits to
+	// start.
 	Moving, MovingFor string
 	// Warning says why replicas that need to move are not moving. It is the zero value if nothing is wrong.
 	Warning Warning
 	// RemovalWaits says why brokers must not be removed yet although they are empty.
 	RemovalWaits string
-	// Memory must be passed to the next call of Decide as Input.RetryState.
+	// Memory is the updated retry state. It must be passed to the next call of Decide as Input.RetryState.
 	Memory Attempts
 	// RequeueAfter is when to decide again, or zero if this decision waits for nothing.
 	RequeueAfter time.Duration
@@ -176,8 +179,8 @@ type Action struct {
 	Note  string
 }
 
-// Attempts is the state that one call of Decide passes to the next: recent failures, and the start times of waits. It is kept
-// only in memory, so a failed operation is retried at once after a restart.
+// Attempts is the retry state that one call of Decide passes to the next: recent failures, and the start times of waits. It
+// is kept only in memory, so a failed operation is retried at once after a restart.
 type Attempts struct {
 	// failures counts the consecutive failures of failedOperation. failureMessage explains the latest failure.
 	failures        int

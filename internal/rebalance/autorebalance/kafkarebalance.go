@@ -14,7 +14,8 @@ import (
 
 // This file creates, refreshes and deletes the KafkaRebalances that Sluice makes for a scaling or for uneven disks, and
 // retries failed ones with a backoff. The methods of decider do not call Kubernetes. They only fill in the Decision that
-// Decide returns.
+// Decide returns. Its field Memory, of type Attempts, is the retry state: the recent failures and the backoff, which one call
+// of Decide passes to the next.
 
 // Name returns the name of a cluster's automatic KafkaRebalance for a mode. Strimzi uses the same names.
 func Name(cluster, mode string) string { return cluster + "-auto-rebalancing-" + mode }
@@ -53,7 +54,7 @@ func (d *decider) setCreateOrRefreshAction(action Verb, r *apiv1.KafkaRebalance,
 	d.Action = Action{Verb: action, Rebalance: r, Event: Started,
 		Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, whatHappened, modeVerb(op.Mode), describeBrokers(op.Brokers))}
 	d.statusState = statusStateForMode(op.Mode)
-	d.Memory.attemptStartedAt = d.in.Observed.At
+	d.Memory.attemptStartedAt = d.in.Observed.At // d.Memory is the retry state
 	d.reportProgress(r)
 }
 
@@ -186,6 +187,7 @@ func isStoppedByUser(r *apiv1.KafkaRebalance) bool {
 // first.
 func (d *decider) awaitDeletion(r *apiv1.KafkaRebalance) {
 	if d.nextStep.Mode == apiv1.ModeRemoveBrokers {
+		// MovingFor and Moving are the reason and the message of the Kafka's Rebalancing condition.
 		d.MovingFor = reasonRemoving
 		d.Moving = fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", describeBrokers(d.nextStep.Brokers), r.Name)
 	}
@@ -264,24 +266,25 @@ func (d *decider) recordFailure(message string) {
 	if !d.hasNextStepFailedBefore() {
 		d.Memory.failures = 0
 	}
-	attempts := &d.Memory
-	attempts.failures++
-	attempts.failedOperation = d.nextStep.Operation
-	attempts.failureMessage = message
-	attempts.backoffEndsAt = d.in.Observed.At.Add(Backoff(attempts.failures))
-	attempts.attemptStartedAt = time.Time{}
+	retryState := &d.Memory
+	retryState.failures++
+	retryState.failedOperation = d.nextStep.Operation
+	retryState.failureMessage = message
+	retryState.backoffEndsAt = d.in.Observed.At.Add(Backoff(retryState.failures))
+	retryState.attemptStartedAt = time.Time{}
 }
 
 // warnAboutFailure reports why the last attempt failed. The next attempt may fail within seconds for the same reason, so
 // the warning stays for failureWarningPeriod after that attempt has started.
 func (d *decider) warnAboutFailure() {
-	attempts := &d.Memory
+	retryState := &d.Memory
 	switch {
-	case !d.hasNextStepFailedBefore() || attempts.failureMessage == "":
-	case attempts.attemptStartedAt.IsZero():
-		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again at " + attempts.backoffEndsAt.UTC().Format(time.RFC3339)}
-	case d.in.Observed.At.Sub(attempts.attemptStartedAt) < failureWarningPeriod:
-		d.Warning = Warning{ReasonFailed, attempts.failureMessage + "; trying again"}
+	case !d.hasNextStepFailedBefore() || retryState.failureMessage == "":
+	case retryState.attemptStartedAt.IsZero():
+		d.Warning = Warning{ReasonFailed,
+			retryState.failureMessage + "; trying again at " + retryState.backoffEndsAt.UTC().Format(time.RFC3339)}
+	case d.in.Observed.At.Sub(retryState.attemptStartedAt) < failureWarningPeriod:
+		d.Warning = Warning{ReasonFailed, retryState.failureMessage + "; trying again"}
 	}
 }
 

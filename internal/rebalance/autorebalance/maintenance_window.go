@@ -31,6 +31,8 @@ func (d *decider) balanceInMaintenanceWindow() {
 		}
 		d.Warning = Warning{reasonNoWindow, "spec.maintenanceTimeWindows: the uneven disks are not balanced, because " + why}
 	case opensAt.After(now):
+		// MovingFor and Moving are the reason and the message of the Kafka's Rebalancing condition, which also reports a
+		// rebalance that waits to start.
 		d.MovingFor = reasonAwaitsWindow
 		d.RequeueAfter = opensAt.Sub(now)
 		d.Moving = "The disks are uneven: waiting for the next window in spec.maintenanceTimeWindows, at " + opensAt.UTC().Format(time.RFC3339)

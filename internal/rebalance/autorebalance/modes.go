@@ -84,6 +84,8 @@ func scalingOf(in Input) Scaling {
 	s := Scaling{Staying: brokerids.Union(in.Staying), UnableToStart: brokerids.Union(in.UnableToStart), Drained: true}
 	status := in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
+		// ScaleDown.Cordon lists all brokers that are being removed. ScaleDown.Drain lists the same brokers while any of them
+		// has or is receiving a replica, and is empty otherwise.
 		s.Leaving = in.ScaleDown.Cordon
 		s.Drained = len(in.ScaleDown.Drain) == 0
 	}
@@ -160,7 +162,7 @@ func (d *decider) handleReadyRebalance(r *apiv1.KafkaRebalance, running Operatio
 		d.reportProgress(r)
 		return
 	}
-	d.Memory.resetFailures()
+	d.Memory.resetFailures() // d.Memory is the retry state that is passed to the next call of Decide
 	d.deleteRebalance(r, Finished, "")
 }
 
@@ -188,6 +190,8 @@ func (d *decider) reportWait() {
 		d.RequeueAfter = progressInterval
 		return
 	}
+	// MovingFor and Moving are the reason and the message of the Kafka's Rebalancing condition, which also reports a
+	// rebalance that waits to start.
 	d.MovingFor = reason
 	d.Moving = text
 	d.RequeueAfter = newBrokerPollInterval
@@ -329,8 +333,8 @@ func mayMoveReplicasTo(r *apiv1.KafkaRebalance, leaving []int32) bool {
 	case !isBeingDeleted && !slices.Contains(activeStates, r.State()):
 		return false
 	case r.Spec.Mode == apiv1.ModeRemoveBrokers:
-		// The plan keeps replicas only off the brokers in spec.brokers. If a change is still unprocessed, the plan may have
-		// been made for an older spec.brokers.
+		// The plan avoids the brokers in spec.brokers, but may put replicas on any other leaving broker. If a change is still
+		// unprocessed, the plan may have been made for an older spec.brokers.
 		return len(brokerids.Without(leaving, brokers)) > 0 || len(leaving) > 0 && hasUnprocessedChange(r)
 	case r.Spec.Mode == apiv1.ModeAddBrokers:
 		return len(brokerids.Intersection(brokers, leaving)) > 0

@@ -134,7 +134,7 @@ type WaitStartTimes struct {
 // use only registered brokers, so the step waits until all new brokers have registered. Otherwise replicas would be copied
 // twice, first to the old brokers and then to the new ones, and replicas of one partition could share a rack in between.
 //
-// The observation must include the registered brokers, and the log directories of the gained brokers.
+// The observation must include the registered brokers, and the log directories of the brokers in s.AwaitingReplicas.
 func (s Scaling) Next(cluster observed.Cluster, previous WaitStartTimes) (Step, WaitStartTimes) {
 	if s.Done() {
 		return Step{}, WaitStartTimes{}
@@ -295,6 +295,8 @@ func (s Scaling) whyUnready(cluster observed.Cluster, id int32, wasUnready bool)
 	registration, _ := cluster.Registration.Get()
 	b, registered := registration.Broker(id)
 	awaitsReplicas := slices.Contains(s.AwaitingReplicas, id)
+	// The second result of Cordoned says whether the answer is known. Cordons are set on log directories, so the answer is
+	// known only if the broker reports a usable log directory.
 	cordoned, hasUsableLogDir := cluster.Cordoned(id)
 	switch {
 	case id == unassignedID:

@@ -63,6 +63,7 @@ const (
 func (d *decider) reportProgress(r *apiv1.KafkaRebalance) {
 	activity, reason := describeActivity(r.Spec.Mode)
 	d.RequeueAfter = cmp.Or(d.RequeueAfter, progressInterval)
+	// MovingFor and Moving are the reason and the message of the Kafka's Rebalancing condition.
 	d.MovingFor = reason
 	d.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)",
 		activity, describeBrokers(brokerIDs(r.Spec.Brokers)), describeProgress(r), r.Name)

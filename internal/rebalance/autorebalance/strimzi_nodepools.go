@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
-// filledBrokers are the brokers that already have their share of the replicas. All other staying brokers are returned in
-// Scaling.AwaitingReplicas. If filledBrokers is nil, that list is empty. Scaling.Drained is not set, because only Kafka knows whether
-// the leaving brokers are empty.
+// ScalingOf returns the brokers that stay, leave and await replicas in a cluster that Strimzi runs, according to its node
+// pools. filledBrokers are the brokers that already have their share of the replicas, and all other staying brokers are
+// returned in Scaling.AwaitingReplicas. As a special case, a nil filledBrokers means that no broker awaits replicas.
+// Scaling.Drained is not set, because only Kafka knows whether the leaving brokers are empty.
 func ScalingOf(pools []*apiv1.KafkaNodePool, filledBrokers []int32) Scaling {
 	var s Scaling
 	var brokerPools []nodepool.Pool

@@ -18,8 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// PollInterval is the time between two calls of Execution.Turn. By default, Cruise Control accepts five requests within five
-// seconds from all clients together, and each call makes two or three.
+// PollInterval is the time between two polls of Cruise Control. Each poll is one call of Execution.Turn. By default, Cruise
+// Control accepts five requests within five seconds from all clients together, and each poll makes two or three.
 const PollInterval = 10 * time.Second
 
 const (
@@ -83,8 +83,8 @@ type Execution struct {
 	copies           copyTracker
 }
 
-// Turn is one polling step: it checks the task, starts or stops it if needed, and reports the progress. Call it every PollInterval
-// while the state is Running. After an error, call it again later.
+// Turn polls Cruise Control once, as one turn of the caller's loop: it checks the task, starts or stops it if needed, and
+// reports the progress. Call it every PollInterval while the state is Running. After an error, call it again later.
 //
 // The state Done only says that the task is over, not that it had any effect: Cruise Control also completes a task whose
 // moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
@@ -110,7 +110,8 @@ func (e *Execution) Turn(ctx context.Context, o RebalanceSpec) (executor.Progres
 func (e *Execution) progressAfterStopTimeout(last executor.Progress) executor.Progress {
 	warning := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
 	if len(last.Waits) > 0 {
-		// The message of the Wait normally names the reassignments that are still in flight. They are the "they" in the warning.
+		// last.Waits lists why the execution was waiting. The first message normally names the reassignments that are still
+		// in flight, so the warning adds that these reassignments continue.
 		warning = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
 	}
 	p := e.progress.finalProgress(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopTimeout.Minutes()))
@@ -186,7 +187,7 @@ func (e *Execution) superviseRunningTask(ctx context.Context, o RebalanceSpec, t
 	if executorState.Task != task.ID {
 		var err error
 		if o.Stop { // a task that is still planning cannot be stopped, and Stop could hit somebody else's task
-			err = e.checkStopping(ctx, o, task.ID)
+			err = e.discardTaskAndCheckStop(ctx, o, task.ID)
 		}
 		return e.progress.runningProgress("Cruise Control is preparing task " + task.ID), err
 	}
@@ -204,11 +205,12 @@ func (e *Execution) superviseRunningTask(ctx context.Context, o RebalanceSpec, t
 	if !o.Stop {
 		note += ", and will start a new task, because the rebalance's settings or the cordoned brokers have changed"
 	}
-	return e.progress.runningProgress(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
+	return e.progress.runningProgress(note), cmp.Or(e.CruiseControl.Stop(ctx), e.discardTaskAndCheckStop(ctx, o, task.ID))
 }
 
-// checkStopping records that a task is being stopped, and returns an error if the task cannot be expected to end.
-func (e *Execution) checkStopping(ctx context.Context, o RebalanceSpec, task string) error {
+// discardTaskAndCheckStop marks a task that is being stopped as e.ignoredTask, so that its result does not count. It returns
+// an error if the task cannot be expected to end.
+func (e *Execution) discardTaskAndCheckStop(ctx context.Context, o RebalanceSpec, task string) error {
 	if e.ignoredTask != task || e.taskStopRequestedAt.IsZero() {
 		e.ignoredTask = task
 		e.taskStopRequestedAt = e.Clock.Now()

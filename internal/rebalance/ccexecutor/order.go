@@ -16,7 +16,9 @@ import (
 // Execution.Turn).
 type RebalanceSpec struct {
 	cruisecontrol.Request
-	// Cordons are the brokers that must get no replicas.
+	// Cordons are the brokers that must get no new replicas, for example because they are being removed. This file calls them
+	// "cordoned". Sluice keeps this list with every Kafka version, whether or not Kafka itself enforces it with the broker
+	// config cordoned.log.dirs (Kafka 4.3 and later).
 	Cordons map[int32]bool
 	// Stop and NoNewTask both keep a new task from starting. Stop also stops a running task, while NoNewTask lets it finish.
 	Stop, NoNewTask bool
@@ -31,7 +33,7 @@ func (o RebalanceSpec) reasonParameter(id string) string {
 	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
 
-// cordonedDestinations returns the cordoned brokers that Cruise Control would move replicas to.
+// cordonedDestinations returns the brokers in o.Cordons that Cruise Control would move replicas to.
 func (o RebalanceSpec) cordonedDestinations() []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Cordons)), func(id int32) bool {
 		switch o.Endpoint {
@@ -79,9 +81,9 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 	return c, err
 }
 
-// Request returns the request for a RebalanceSpec, adjusted for the cordons, which Cruise Control does not know about. needed is
-// false if the brokers to remove are already empty, and the request must then not be sent, because Cruise Control would move
-// unrelated replicas.
+// Request returns the request for a RebalanceSpec, adjusted for o.Cordons, which Cruise Control does not know about. needed
+// is false if the brokers to remove are already empty, and the request must then not be sent, because Cruise Control would
+// move unrelated replicas.
 func (c Cluster) Request(o RebalanceSpec) (r cruisecontrol.Request, needed bool, err error) {
 	r = o.Request
 	brokersToAvoid := o.cordonedDestinations()
@@ -115,11 +117,11 @@ func (c Cluster) Request(o RebalanceSpec) (r cruisecontrol.Request, needed bool,
 // checkCordons returns an error if the RebalanceSpec moves replicas between brokers while a cordoned broker has replicas and is not
 // being emptied. Cruise Control cannot handle that case:
 //
-//   - Kafka refuses every target assignment that includes a cordoned broker
+//   - If the broker is also cordoned in Kafka (cordoned.log.dirs), Kafka refuses every target assignment that includes it
 //     (ReplicationControlManager.validateManualPartitionAssignment). Cruise Control then stops the whole task
 //     (Executor.handleDeadInterBrokerReplicaTasks).
-//   - A Kafka version without cordons refuses nothing. Cruise Control could then move replicas to the cordoned broker,
-//     because it ignores the destination brokers when it swaps two replicas.
+//   - A Kafka version without cordoned.log.dirs refuses nothing. Cruise Control could then move replicas to the cordoned
+//     broker, because it ignores the destination brokers when it swaps two replicas.
 func (c Cluster) checkCordons(o RebalanceSpec) error {
 	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance ||
 		o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {

@@ -32,6 +32,7 @@ func (m *progressTracker) measure(executorState cruisecontrol.Executor, throttle
 	if elapsed := now.Sub(m.firstObservedAt); elapsed > 0 && executorState.Copied > m.initiallyCopied {
 		rate := float64(executorState.Copied-m.initiallyCopied) / elapsed.Seconds()
 		m.last.Rate = int64(rate)
+		// Left is the estimated time until all bytes are copied.
 		m.last.Left = time.Duration(float64(executorState.Bytes-executorState.Copied)/rate) * time.Second
 	}
 }
@@ -39,7 +40,7 @@ func (m *progressTracker) measure(executorState cruisecontrol.Executor, throttle
 func (m *progressTracker) runningProgress(note string) executor.Progress {
 	p := m.last
 	p.State = executor.Running
-	p.Again = PollInterval
+	p.Again = PollInterval // the delay until the next poll
 	p.Note = note
 	return p
 }
@@ -48,7 +49,7 @@ func (m *progressTracker) waitingProgress(reason executor.Reason, why string) ex
 	p := m.runningProgress("Cruise Control is not executing a task for this request now")
 	p.InFlight = 0
 	p.Rate = 0
-	p.Left = 0
+	p.Left = 0 // the remaining time is unknown
 	p.Waits = []executor.Wait{{Reason: reason, Message: why, Partitions: max(1, p.Partitions-p.Finished)}}
 	return p
 }

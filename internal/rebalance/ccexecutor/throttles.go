@@ -59,6 +59,8 @@ func (e *Execution) tryRestoreThrottles(ctx context.Context, o RebalanceSpec, c 
 // also deletes the rates that were set before the task.
 func (e *Execution) restoreThrottles(ctx context.Context, o RebalanceSpec, c Cluster, isLastAttempt bool) error {
 	topics := c.topics
+	// Endpoint is the kind of request. Cruise Control's topic_configuration request changes replication factors, and affects
+	// only the topics in o.Factors.
 	if o.Endpoint == cruisecontrol.TopicConfiguration {
 		topics = slices.Sorted(maps.Keys(o.Factors))
 	}
@@ -90,7 +92,9 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 		if !known && err == nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
-		list = list.OfCopies() // keep only the entries that a reassignment has set
+		// OfCopies keeps only the entries that a reassignment has set to throttle the copying of replicas. It drops wildcards
+		// and other permanent throttles.
+		list = list.OfCopies()
 		if len(list.Followers) > 0 {
 			leftovers[topic] = list
 		}
@@ -102,7 +106,7 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 func throttledBrokers(replicas map[string]observed.ThrottledReplicas) map[int32]bool {
 	throttled := map[int32]bool{}
 	for _, list := range replicas {
-		list = list.OfCopies()
+		list = list.OfCopies() // keep only the entries that a reassignment has set
 		for _, entry := range slices.Concat(list.Leaders, list.Followers) {
 			_, broker, _ := strings.Cut(entry, ":")
 			if id, err := strconv.ParseInt(broker, 10, 32); err == nil {

@@ -9,19 +9,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. The field p.ReassignmentsToCancel
-// lists these reassignments, which are in flight and which the plan p is going to replace. Each becomes a step (the planned
-// change of one partition) of the returned proposal. An Executor treats them as its own, so running it with Settings.Stop
-// cancels them.
+// Adopt builds a proposal with which an Executor can cancel reassignments that somebody else has started. The argument
+// replacement is the proposal that is going to replace these reassignments, and lists them in ReassignmentsToCancel. The
+// result is a separate proposal with one step (the planned change of one partition) for each of them. An Executor of the
+// result treats the reassignments as its own, so running it with Settings.Stop cancels them.
 //
-// A stop also resets the throttles to Proposal.Throttles. Adopt fills that field with the current throttles, except for those
-// that should be removed together with the reassignments:
+// A stop also resets the throttles to the Throttles field of the result. Adopt fills that field with the current throttles,
+// except for those that should be removed together with the reassignments:
 //
 //   - the throttled replicas of the adopted partitions;
 //   - the leader and follower rates, unless other throttled replicas remain, which may need these rates.
-func Adopt(s *proposal.Snapshot, p *proposal.Proposal) *proposal.Proposal {
+func Adopt(s *proposal.Snapshot, replacement *proposal.Proposal) *proposal.Proposal {
 	out := &proposal.Proposal{
-		MadeAt: p.MadeAt, ClusterID: p.ClusterID, Operation: p.Operation, Brokers: p.Brokers, Steps: slices.Clone(p.ReassignmentsToCancel),
+		MadeAt: replacement.MadeAt, ClusterID: replacement.ClusterID, Operation: replacement.Operation,
+		Brokers: replacement.Brokers, Steps: slices.Clone(replacement.ReassignmentsToCancel),
 		Throttles: proposal.Throttles{Rates: maps.Clone(s.Throttles.Rates), Replicas: map[string]observed.ThrottledReplicas{}},
 	}
 	adopted := map[observed.TopicPartition]bool{}

@@ -115,16 +115,17 @@ func (e *Executor) setRates(ctx context.Context, d *decisionState) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			e.postponeUnthrottledMoves(d, id, err)
+			e.handleFailedRateWrite(d, id, err)
 		}
 	}
 	return nil
 }
 
-// postponeUnthrottledMoves handles a broker whose throttle rates could not be set. It removes from the decision the new
-// copies to, from and within that broker, so that they do not run unthrottled. They are tried again after a backoff.
-func (e *Executor) postponeUnthrottledMoves(d *decisionState, id int32, err error) {
-	// The executor limits its attempts to give a broker that is down its original rates back.
+// handleFailedRateWrite handles a broker whose throttle rates could not be set. It removes from the decision the new copies
+// to, from and within that broker, so that they do not run unthrottled. They are tried again after a backoff.
+func (e *Executor) handleFailedRateWrite(d *decisionState, id int32, err error) {
+	// If the broker is down, the failed write may have been an attempt to restore its original rates. Count the failure,
+	// because the executor gives up restoring them after maxRestoreAttempts.
 	if !d.isUp(id) {
 		e.history.failedRateRestores[id]++
 	}

@@ -22,9 +22,9 @@ type broker struct {
 	dirs         []dir
 	reportedDirs []observed.LogDir
 	dirsErr      error
-	// inbound are the copies to the broker, outbound are the copies of partitions that it leads, and betweenDirs are the
-	// copies between its log directories.
-	inbound, outbound, betweenDirs copyTraffic
+	// inbound sums up the copies to the broker, outbound sums up the copies of partitions that it leads, and dirMoveTraffic
+	// sums up the copies between its log directories.
+	inbound, outbound, dirMoveTraffic copyTraffic
 }
 
 // dir is a log directory with the expected changes of its free space. incomingBytes is the number of bytes that copies will still
@@ -46,11 +46,12 @@ type copyTraffic struct {
 	unfinishedBytes int64
 	// produceRate is the bytes per second that producers write to the throttled partitions.
 	produceRate float64
-	// hasLaggingFollowerThrottledByOthers reports that a follower which somebody else has throttled is out of sync. The
-	// broker's throttle rate also applies to that follower, so the rate must not be lower than before the rebalance.
+	// hasExternallyThrottledLaggingFollower reports that a follower is out of the ISR, and that the user or another tool has
+	// throttled its replication. The broker's throttle rate also applies to that follower, so the rate must not be lower than
+	// before the rebalance.
 	//
 	// paused reports that the copies have to be throttled to a standstill, because a disk would become too full.
-	hasLaggingFollowerThrottledByOthers, paused bool
+	hasExternallyThrottledLaggingFollower, paused bool
 }
 
 func (d *decisionState) indexBrokers() {

@@ -105,8 +105,8 @@ type step struct {
 	copies []replicaCopy
 	// dirMoves are the replicas that have to move to another log directory of their broker.
 	dirMoves []dirMove
-	// started and cancelled report that the current call of Turn starts or cancels a reassignment of the partition.
-	started, cancelled bool
+	// isStartingNow and cancelled report that the current call of Turn starts or cancels a reassignment of the partition.
+	isStartingNow, cancelled bool
 	// mayBeMovingDirs reports that a move between log directories is running, or that it may be running because the broker
 	// does not report the replica.
 	mayBeMovingDirs bool
@@ -227,9 +227,12 @@ func mayBeStale(s *proposal.Step, replicas []int32, hasSentAssignment bool) bool
 func (d *decisionState) classifyAtTarget(s *step) {
 	preferred := s.To[0]
 	switch {
-	case len(s.LogDirs) > 0 && d.needsDirMoves(s):
+	case len(s.LogDirs) > 0 && d.setPhaseIfDirMovesRemain(s): // the call has set the phase
+	// s.Elects reports that the step was planned to change the leader. That purpose is lost if the new leader has been
+	// demoted.
 	case s.current.Leader != preferred && s.Elects() && d.isDemotedSinceProposal(preferred):
 		s.markSkipped(leaderWasDemotedMessage, preferred)
+	// shouldElect reports that an election can be requested now, whether or not the step was planned to change the leader.
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.shouldElect(s):
 		s.phase = electing
 	default:

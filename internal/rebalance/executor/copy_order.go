@@ -109,5 +109,5 @@ func (d *decisionState) startReassignment(s *step) {
 		d.reassignments[s.Topic] = map[int32][]int32{}
 	}
 	d.reassignments[s.Topic][s.Partition] = s.nextAssignment
-	s.started = true
+	s.isStartingNow = true
 }

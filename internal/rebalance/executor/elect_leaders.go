@@ -50,12 +50,14 @@ func (d *decisionState) tryReserveCoordinatorChange() bool {
 // A demoted broker is one that the user has marked as not to lead partitions.
 const leaderWasDemotedMessage = "broker %d, which would lead it, was demoted after the proposal was made"
 
-// shouldElect reports whether to request the election of a partition's preferred leader. It returns false in these cases:
+// shouldElect reports whether to request the election of a partition's preferred leader. It returns true if the preferred
+// leader meets all of these conditions:
 //
-//   - The broker is down or outside the ISR. Kafka elects it when it is back (auto.leader.rebalance.enable).
-//   - The election has already been requested maxElectionAttempts times.
-//   - The broker was demoted after the proposal was made.
-//   - The broker was demoted earlier, unless the user has specified this very assignment (the mode UserAssignment).
+//   - It is up and in the ISR. Otherwise Kafka elects it when it is back (auto.leader.rebalance.enable).
+//   - Its election has been requested fewer than maxElectionAttempts times.
+//   - It has not been demoted since the proposal was made.
+//   - It was not already demoted when the proposal was made. This last condition is waived in the mode UserAssignment, in
+//     which the user has explicitly chosen the leader.
 func (d *decisionState) shouldElect(s *step) bool {
 	preferred := s.To[0]
 	return d.isUp(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.electionAttempts[s.key()] < maxElectionAttempts &&

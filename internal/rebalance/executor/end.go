@@ -53,7 +53,10 @@ func (d *decisionState) setFinalStateIfOver() {
 		timeout = refusalGracePeriod
 	}
 	switch {
-	case d.isIdle && d.observation.isFirstOrFinalCheck:
+	// Nothing is left to do. Most iterations read the throttles of only some topics, and could miss a leftover throttle. So
+	// the execution ends only if this iteration has read all topics of the proposal. The first iteration does that, and so
+	// does each iteration that follows an idle one.
+	case d.isIdle && d.observation.coversAllTopics:
 	case d.stepsEnded && d.history.restoreTimer.elapsed >= timeout:
 		d.giveUpRestoringThrottles()
 	default:
@@ -61,7 +64,7 @@ func (d *decisionState) setFinalStateIfOver() {
 	}
 	d.warnAboutRatesOfDownBrokers()
 	p.State = Done
-	p.Again = 0
+	p.Again = 0 // the delay until the next iteration, of which there is none
 	p.Throttle = 0
 	p.Rate = 0
 	p.Warnings = d.warnings
@@ -120,7 +123,7 @@ func (d *decisionState) warn(format string, args ...any) {
 func (h *history) progressAfterFatalError() Progress {
 	p := h.progress
 	p.State = Failed
-	p.Again = 0
+	p.Again = 0 // the delay until the next iteration, of which there is none
 	p.Note = h.fatalError.err.Error()
 	p.Waits = nil
 	p.TopicWaits = nil

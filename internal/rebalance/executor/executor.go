@@ -37,8 +37,8 @@ func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor 
 	return &Executor{kafka: kafka, proposal: p, clock: clock, history: newHistory(p)}
 }
 
-// Turn is one iteration: it observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
-// as long as the run is Running. After an error call it again with a backoff.
+// Turn is one iteration: it observes the cluster, continues the run, and reports its progress. As long as the run is Running,
+// wait for the duration in Progress.Again and then call Turn again. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 	// A fatal error is one that affects all steps and that retrying cannot fix, such as a missing ACL. If Kafka repeats it for
 	// a grace period, the run is stopped and fails.
@@ -71,9 +71,10 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 //     and disk space. Each copy that starts then uses up a part of the remaining capacity.
 //  3. Copies that would fill a disk are cancelled before new ones are chosen.
 //  4. Reassignments come before leader elections, because both count against the limit on moving group and transaction
-//     coordinators. They also come before moves between log directories, which get the remaining disk space. The order of
-//     replicas that a cancellation has changed is restored only for partitions on which nothing else starts. During a stop,
-//     reassignments are cancelled instead of started. After cancelTimeout the rest is left to Kafka.
+//     coordinators. They also come before moves between log directories, which get the remaining disk space. During a stop,
+//     reassignments are cancelled instead of started, and after cancelTimeout the rest is left to Kafka. Canceling a
+//     reassignment can leave the partition's replicas in a different order. restoreReplicaOrder repairs that order, but skips
+//     the partitions for which this iteration starts another reassignment.
 //  5. Copies that make no progress are looked for after that. A step is reported as stalled only if the earlier stages have
 //     found no more specific cause, such as a broker that is down.
 //  6. The throttles are derived from what will be in flight after this iteration. They are still written to Kafka before the
@@ -224,7 +225,7 @@ type State string
 // Progress of a run.
 type Progress struct {
 	State State
-	// Again is how long to wait before the next call of Turn.
+	// Again is the delay before the next call of Turn.
 	Again time.Duration
 	// Partitions of the proposal, and those of them that are done, in flight or skipped.
 	Partitions, Finished, InFlight, Skipped int
@@ -233,7 +234,7 @@ type Progress struct {
 	// Rate is the speed of all copies together over the last minute, and Throttle is the current limit for each broker. Both
 	// are in bytes per second.
 	Rate, Throttle int64
-	// Left is how long the rest is expected to take; zero where nothing is known.
+	// Left is the estimated time until the run ends, or zero if there is no estimate.
 	Left time.Duration
 	// Waits are the reasons why steps cannot continue. The reasons that affect the most partitions come first.
 	Waits []Wait

@@ -11,7 +11,8 @@ import (
 )
 
 // This file keeps replica copies from filling a disk. It predicts the free space of each log directory from the last reading
-// and the copies in flight. Depending on the result, a copy does not start, is canceled, or is paused.
+// and the copies in flight. Depending on the result, a copy does not start, is canceled, or is paused. A step is the planned
+// change of one partition, and its field current is that partition as Kafka's metadata shows it.
 
 // A copy starts only if the fraction minFreeShareToStart of its disk stays free afterward. It is cancelled if less than
 // minFreeShare would stay free. Kafka takes a full log directory offline, and a broker shuts down when all its log
@@ -60,6 +61,7 @@ func (d *decisionState) reserveSpaceForRecentCopies() {
 		if b == nil || s.phase == copying {
 			continue
 		}
+		// currentLog selects the replica's regular log, as opposed to the future log of a move between log directories.
 		replica, dirIndex := b.findLog(key.partition, currentLog)
 		switch {
 		case dirIndex < 0:

@@ -12,8 +12,9 @@ import (
 
 var errBrokerDown = errors.New("the broker is down")
 
-// history is what an Executor has observed and written in earlier iterations (calls of Turn). It is kept only in memory. If it is
-// lost, a new Executor can still continue the run, which is the execution of the proposal.
+// history is the state that an Executor keeps between iterations (calls of Turn): what it has observed and written, some
+// facts derived from the proposal, and what the next iteration has to read. It is kept only in memory. If it is lost, a new
+// Executor can still continue the run, which is the execution of the proposal.
 type history struct {
 	// onlyChangesLeaders is set if the proposal only changes leaders. Such a run neither reads nor writes throttles, so it
 	// cannot undo the throttles of somebody else, and does not wait for a broker that is too slow to report its rates.
@@ -82,13 +83,14 @@ type history struct {
 	// produceMeters measure how fast producers write to each watched replica.
 	produceMeters map[replica]produceMeter
 
-	// The disks. brokers has the last answers of the brokers, which are reused until they are brokerPollAfter old.
-	// recentCopies and cancelledCopies change the free space in ways that these answers may not show yet.
+	// The disks. brokers has the last answers of the brokers. maxBrokerDataAge is how long these answers are reused before
+	// the brokers are asked again. recentCopies and cancelledCopies change the free space in ways that these answers may not
+	// show yet.
 
-	brokers         brokerObservations
-	brokerPollAfter time.Duration
-	recentCopies    map[replica]recentCopy
-	cancelledCopies []cancelledCopy
+	brokers          brokerObservations
+	maxBrokerDataAge time.Duration
+	recentCopies     map[replica]recentCopy
+	cancelledCopies  []cancelledCopy
 
 	// The progress of the run.
 
@@ -158,16 +160,17 @@ func newHistory(p *proposal.Proposal) history {
 		topics[topic] = true
 	}
 	onlyLeaders := p.OnlyChangesLeaders()
-	// Before it changes a leader, the executor checks that the partition has not just been moved. A log on any other broker is
-	// a sign of such a move, so all brokers have to be read.
+	// Before it changes a leader, the executor checks that the partition has not just been moved. A log of the partition on a
+	// broker outside its assignment is a sign of such a move, so all brokers have to be read.
 	if onlyLeaders {
 		for i := range p.Brokers {
 			brokers[p.Brokers[i].ID] = true
 		}
 	}
-	owner := newThrottleOwnership(p)
-	// This proposal may have replaced earlier ones, and then also has to restore the rates of their brokers.
-	if owner.includesEarlierProposals {
+	ownership := newThrottleOwnership(p)
+	// A proposal that changes replication factors may have replaced an earlier proposal in the middle of its execution. The
+	// run then also has to restore the rates of the brokers that the earlier proposal has throttled.
+	if ownership.mayReplaceEarlierProposal {
 		for id := range p.Throttles.Rates {
 			brokers[id] = true
 		}
@@ -181,7 +184,7 @@ func newHistory(p *proposal.Proposal) history {
 	}
 	return history{
 		onlyChangesLeaders: onlyLeaders, originalRates: original, steps: make([]stepHistory, len(p.Steps)),
-		failedRateRestores: map[int32]int{}, throttleOwnership: owner,
+		failedRateRestores: map[int32]int{}, throttleOwnership: ownership,
 		confirmedAssignments: map[observed.TopicPartition]*confirmedAssignment{},
 		addedEntries:         map[throttleEntry]bool{},
 		writtenRates:         map[int32]observed.Value[observed.ThrottleRates]{}, throttledBrokers: map[int32]bool{},
@@ -215,7 +218,7 @@ func (h *history) recordObservation(v *observation, s Settings) {
 		h.recordDeniedReads(v)
 	}
 	h.brokers = v.brokerObservations
-	if v.isFirstOrFinalCheck {
+	if v.coversAllTopics {
 		h.throttledTopics = map[string]bool{}
 	}
 	for topic, list := range v.throttledReplicas {
@@ -290,7 +293,7 @@ func (h *history) remember(d *decisionState) {
 	h.slowdownCause = d.slowdownCause
 	h.readsAllTopics = d.isIdle
 	h.wasCopying = d.progress.InFlight > 0
-	h.brokerPollAfter = d.brokerPollDelay()
+	h.maxBrokerDataAge = d.brokerPollDelay()
 	h.rate = min(d.throttleRate, MaxRate)
 	h.lag = d.observation.lag
 }
@@ -345,7 +348,7 @@ func (h *history) rememberRecentCopies(d *decisionState) {
 		if d.findStep(key.partition.Topic, key.partition.Partition).phase == copying {
 			continue
 		}
-		if a.endedAt.IsZero() && !d.findStep(key.partition.Topic, key.partition.Partition).started {
+		if a.endedAt.IsZero() && !d.findStep(key.partition.Topic, key.partition.Partition).isStartingNow {
 			a.endedAt = d.observation.at
 			h.recentCopies[key] = a
 		}

@@ -80,8 +80,9 @@ func (s *step) detectExternalLeaderChange() bool {
 // reassignment. A cancellation leaves the replicas in their target order, followed by the ones that would have been removed.
 // For example, canceling a move from [1,2,3] to [2,3,4] leaves [2,3,1].
 //
-// A change of leaders can produce the same order, so the result is normally true for both. It is false if this process has
-// watched the partition and has never seen a sign of a reassignment, because then nothing can have been canceled.
+// A change of the preferred leader can produce the same order. The two causes normally cannot be told apart, so this method
+// then returns true as well. It returns false if this process has watched the partition and has never seen a sign of a
+// reassignment, because then nothing can have been canceled.
 func (s *step) orderMayComeFromCancellation() bool {
 	current := s.current.Replicas
 	if s.previousIteration.wasNeverReassigned || len(current) == 0 || slices.Equal(current, s.From) {
@@ -89,7 +90,7 @@ func (s *step) orderMayComeFromCancellation() bool {
 	}
 	// There are two signs: the last replica is one that the step removes, or the first replica is the one that comes first in
 	// the target assignment.
-	return s.replicaOrderSuggestsCancellation() || slices.Index(brokerids.Intersection(s.To, current), current[0]) == 0
+	return s.isReorderedWithLeavingReplicaLast() || slices.Index(brokerids.Intersection(s.To, current), current[0]) == 0
 }
 
 // skipIfReassigned skips the leader change of a partition that somebody else has reassigned, or is reassigning. It reports

@@ -31,7 +31,8 @@ func FindLeftoverThrottles(s *proposal.Snapshot) Leftovers {
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
 	throttledBrokers := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
-		// Only the entries that a reassignment has set count. Wildcards and other permanent throttles do not.
+		// OfCopies keeps only the entries that a reassignment has set to throttle the copying of replicas. It drops wildcards
+		// and other permanent throttles.
 		leftover := lists.OfCopies().OfPartitions(func(id int32) bool {
 			return !reassigning[observed.TopicPartition{Topic: topic, Partition: id}]
 		})

@@ -24,7 +24,8 @@ func (d *decisionState) planDirMoves() {
 			if d.settings.Stop || move.to.wouldBeTooFull(d.throttleRate) {
 				d.cancelDirMove(move)
 			}
-		case !d.settings.Stop && !d.isBackingOff(move.step.key()) && d.canStartDirMove(&move.broker.betweenDirs, move.remainingBytes):
+		case !d.settings.Stop && !d.isBackingOff(move.step.key()) &&
+			d.canStartDirMove(&move.broker.dirMoveTraffic, move.remainingBytes):
 			if reason, why := move.broker.checkFreeSpace(move.to, move.remainingBytes); reason != "" {
 				move.step.setReason(reason, "%s", why)
 				continue
@@ -32,7 +33,7 @@ func (d *decisionState) planDirMoves() {
 			if !d.observation.throttleRates[move.broker.ID].Known() {
 				continue // without the broker's current throttle configs, the move cannot be throttled
 			}
-			move.broker.betweenDirs.addCopy(move.remainingBytes)
+			move.broker.dirMoveTraffic.addCopy(move.remainingBytes)
 			move.to.incomingBytes += move.remainingBytes
 			move.step.mayBeMovingDirs = true
 			move.hasNewRequest = true
@@ -53,7 +54,7 @@ func (d *decisionState) cancelDirMove(move *dirMove) {
 	}
 	switch {
 	case move.to.wouldBeTooFull(d.throttleRate):
-		move.broker.betweenDirs.paused = true
+		move.broker.dirMoveTraffic.paused = true
 		move.step.setReason(DiskFull, "its move to %s of broker %d is paused, because the disk would become too full, and cannot be cancelled; make room there, or uncordon %s", move.to.Path, move.broker.ID, move.from.Path)
 	case move.from.Cordoned:
 		move.step.setReason(Cordoned, "its move out of %s of broker %d cannot be cancelled, because the directory is cordoned; it will complete", move.from.Path, move.broker.ID)
@@ -74,9 +75,9 @@ type dirMove struct {
 	hasNewRequest bool
 }
 
-// needsDirMoves reports whether a step is unfinished because a replica that stays on its broker is not known to be in its
-// target log directory. If so, it also sets the phase of the step.
-func (d *decisionState) needsDirMoves(s *step) bool {
+// setPhaseIfDirMovesRemain sets the phase of a step and returns true if a replica that stays on its broker is not known to be
+// in its target log directory. Otherwise it returns false.
+func (d *decisionState) setPhaseIfDirMovesRemain(s *step) bool {
 	canMove := true
 	for _, id := range slices.Sorted(maps.Keys(s.LogDirs)) {
 		// Only replicas that stay on their broker are moved. A new replica stays in the directory in which Kafka created it,
@@ -164,10 +165,10 @@ func (d *decisionState) collectDirMoves() (moves []*dirMove) {
 		for j := range d.steps[i].dirMoves {
 			move := &d.steps[i].dirMoves[j]
 			moves = append(moves, move)
-			move.broker.betweenDirs.unfinishedBytes += move.remainingBytes
+			move.broker.dirMoveTraffic.unfinishedBytes += move.remainingBytes
 			if move.copiedBytes >= 0 {
-				move.broker.betweenDirs.addCopy(move.remainingBytes)
-				move.broker.betweenDirs.produceRate += d.produceRate(move.step.current, move.broker.ID)
+				move.broker.dirMoveTraffic.addCopy(move.remainingBytes)
+				move.broker.dirMoveTraffic.produceRate += d.produceRate(move.step.current, move.broker.ID)
 				move.to.incomingBytes += move.remainingBytes
 			}
 		}

@@ -21,10 +21,10 @@ type observation struct {
 	// partitions are sorted by topic and ID.
 	partitions []observed.Partition
 	// throttledReplicas has, by topic, the configs that list the throttled replicas. Normally only topics that may have such
-	// replicas are read. isFirstOrFinalCheck is set at the start and just before the end of the rebalance, when all topics of
-	// the proposal are read.
-	throttledReplicas   map[string]observed.Value[observed.ThrottledReplicas]
-	isFirstOrFinalCheck bool
+	// replicas are read. coversAllTopics is set if all topics of the proposal are read, which happens at the start and just
+	// before the end of the rebalance.
+	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
+	coversAllTopics   bool
 	// lag shows whether normal replication keeps up; nil if it was not read.
 	lag *lagReading
 	// foreignThrottledReplicas are the replicas that somebody else has throttled.
@@ -49,11 +49,12 @@ type brokerObservations struct {
 	logs          logOffsets
 }
 
-// observe reads the state of the cluster for one iteration of the executor. The number of requests does not depend on the number
-// of partitions.
+// observe reads the state of the cluster for one iteration of the executor. The number of requests does not depend on the
+// number of partitions. e.history is the state that the executor keeps between iterations. Besides earlier observations, it
+// says what to read next: which topics, whether throttles are needed, and how old the answers of the brokers may be.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
 	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers,
-		isFirstOrFinalCheck: e.history.readsAllTopics, lag: e.history.lag}
+		coversAllTopics: e.history.readsAllTopics, lag: e.history.lag}
 	view, err := metadata.Read(ctx, e.kafka)
 	if err != nil {
 		return nil, err
@@ -72,7 +73,7 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 		return nil, err
 	}
 	v.foreignThrottledReplicas = v.findThrottledByOthers(e.history.throttleOwnership)
-	if s.Stop || v.needsBrokerPoll(e.history.brokerPollAfter) {
+	if s.Stop || v.needsBrokerPoll(e.history.maxBrokerDataAge) {
 		fresh := e.readBrokers(ctx, v)
 		fresh.logs = e.readOffsets(ctx, v, &fresh)
 		v.brokerObservations = fresh
@@ -115,7 +116,7 @@ func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) 
 //   - at the start and just before the end of the rebalance. The rebalance must not end
 //     while a broker still shows its throttle rate, because the next plan would mistake that rate for the user's.
 func (v *observation) needsBrokerPoll(interval time.Duration) bool {
-	return v.dirs == nil || v.isFirstOrFinalCheck || v.at.Sub(v.polledAt) >= interval ||
+	return v.dirs == nil || v.coversAllTopics || v.at.Sub(v.polledAt) >= interval ||
 		slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
 			return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errBrokerDown)
 		})

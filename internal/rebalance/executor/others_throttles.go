@@ -39,16 +39,17 @@ type throttleOwnership struct {
 	// preexisting are the entries that the proposal lists as being there before the rebalance.
 	preexisting map[throttleEntry]bool
 	steps       map[observed.TopicPartition]*proposal.Step
-	// includesEarlierProposals is set for a change of replication factors. Its proposal can be replaced during the execution,
-	// and the new proposal has to remove the entries of steps that only the old proposal had. So that the executor still reads
-	// and cleans up their topics and brokers, the new proposal's Throttles has an item for each of them, which is empty if
-	// there was no throttle before the rebalance.
-	includesEarlierProposals bool
+	// mayReplaceEarlierProposal is set for a change of replication factors, whose proposal can be replaced during the
+	// execution. The old proposal may have throttled partitions for which the new proposal has no step. So if this field is
+	// set, every "partition:broker" entry not in preexisting belongs to the rebalance, even without a step. The executor finds the
+	// topics and brokers of the old proposal in the new proposal's Throttles, which lists them even if they had no throttle
+	// before the rebalance.
+	mayReplaceEarlierProposal bool
 }
 
 func newThrottleOwnership(p *proposal.Proposal) throttleOwnership {
 	o := throttleOwnership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)),
-		includesEarlierProposals: p.Operation.Mode == placement.ChangeReplicationFactor}
+		mayReplaceEarlierProposal: p.Operation.Mode == placement.ChangeReplicationFactor}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaderSide, followerSide} {
 			for _, entry := range side.entriesIn(lists) {
@@ -66,7 +67,7 @@ func newThrottleOwnership(p *proposal.Proposal) throttleOwnership {
 func (o throttleOwnership) belongsToRebalance(key throttleEntry) bool {
 	partition, _, ok := observed.ParseThrottledReplica(key.entry)
 	return ok && !o.preexisting[key] &&
-		(o.includesEarlierProposals || o.steps[observed.TopicPartition{Topic: key.topic, Partition: partition}] != nil)
+		(o.mayReplaceEarlierProposal || o.steps[observed.TopicPartition{Topic: key.topic, Partition: partition}] != nil)
 }
 
 // foreignThrottledReplica is a replica that somebody else has throttled. A broker has one rate for each direction, so the
@@ -108,8 +109,8 @@ func (v *observation) findThrottledByOthers(o throttleOwnership) (out []foreignT
 //
 //   - Kafka never slows down a replica in the ISR, but counts its traffic against the rate. That traffic is added to the
 //     broker's produceRate, by which the throttle rate is raised.
-//   - Kafka does slow down a replica outside the ISR. So hasLaggingFollowerThrottledByOthers is set, which keeps the broker's
-//     rate from being lowered.
+//   - Kafka does slow down a replica outside the ISR. So hasExternallyThrottledLaggingFollower is set, which keeps the
+//     broker's rate from being lowered.
 func (d *decisionState) addThrottledByOthers() {
 	for _, other := range d.observation.foreignThrottledReplicas {
 		p := other.partition
@@ -126,12 +127,13 @@ func (d *decisionState) addThrottledByOthers() {
 		isAlreadyCounted := s != nil && s.phase == copying
 		switch {
 		case b.ID == p.Leader:
-			b.outbound.hasLaggingFollowerThrottledByOthers = b.outbound.hasLaggingFollowerThrottledByOthers || slices.ContainsFunc(p.Replicas, isCatchingUp)
+			b.outbound.hasExternallyThrottledLaggingFollower = b.outbound.hasExternallyThrottledLaggingFollower ||
+				slices.ContainsFunc(p.Replicas, isCatchingUp)
 			if !isAlreadyCounted {
 				b.outbound.produceRate += rate * float64(len(p.InSync)-1)
 			}
 		case isCatchingUp(b.ID):
-			b.inbound.hasLaggingFollowerThrottledByOthers = true
+			b.inbound.hasExternallyThrottledLaggingFollower = true
 		case slices.Contains(p.InSync, b.ID):
 			b.inbound.produceRate += rate
 		}

@@ -43,9 +43,9 @@ func (d *decisionState) reportProgress() {
 	p.Waits = d.waits()
 	p.TopicWaits = d.topicWaits()
 	p.Rate = d.history.copyRate(d.observation.polledAt, p.Copied)
-	p.Left = d.timeLeft()
+	p.Left = d.timeLeft() // the estimated remaining time
 	d.isIdle = d.stepsEnded && len(d.throttleWaits) == 0 && d.hasNoWrites()
-	p.Again = d.pauseBeforeNextIteration()
+	p.Again = d.pauseBeforeNextIteration() // how long the caller waits before it calls Turn again
 	d.setFinalStateIfOver()
 }
 
@@ -78,18 +78,19 @@ func (d *decisionState) countStep(s *step) bool {
 	}
 }
 
-// keepsProgress reports whether the progress that was reported for a step earlier still holds, even if Kafka shows less now.
-// This keeps the progress from going backward when a broker restarts: for a while the broker reports no logs and leads no
-// partitions, but its data is still there. A canceled copy, in contrast, really starts from zero.
-func (s *step) keepsProgress() bool {
+// isEarlierProgressValid reports whether the progress that was reported for a step earlier still holds, even if Kafka shows
+// less now. This keeps the progress from going backward when a broker restarts: for a while the broker reports no logs and
+// leads no partitions, but its data is still there. A canceled copy, in contrast, really starts from zero.
+func (s *step) isEarlierProgressValid() bool {
 	onlyReorders := s.phase == ready && len(s.addingReplicas) == 0
-	// The reason NotShown means that the metadata lacks the partition or may be stale.
+	// The reason NotShown means that the metadata lacks the partition or may be stale. DiskUnknown means that a broker does
+	// not report its log directories, their free space, or the replica in them.
 	return s.phase == copying || s.phase == electing || onlyReorders || s.reason == NotShown || s.reason == DiskUnknown
 }
 
 // countsAsFinished reports whether a step is finished, or was finished before and only looks unfinished for the moment.
 func (s *step) countsAsFinished() bool {
-	return s.phase == finished || s.previousIteration.isFinished && s.keepsProgress()
+	return s.phase == finished || s.previousIteration.isFinished && s.isEarlierProgressValid()
 }
 
 // countSkipped counts a step that no longer applies, and reports the first ones with their reasons.
@@ -102,7 +103,7 @@ func (p *Progress) countSkipped(s *step) {
 
 // isInFlight reports whether a replica of the step is being copied, or starts to be copied in this iteration.
 func (s *step) isInFlight() bool {
-	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeMovingDirs
+	return s.phase == copying || s.isStartingNow || s.phase == movingDirs && s.mayBeMovingDirs
 }
 
 // addBytes adds to d.progress the bytes that a step has to copy in total, and the bytes that it has copied so far.
@@ -126,7 +127,7 @@ func (d *decisionState) addBytes(s *step) {
 	for _, c := range s.copies {
 		s.copiedBytes += min(c.copiedBytes, s.Bytes)
 	}
-	if s.keepsProgress() {
+	if s.isEarlierProgressValid() {
 		s.copiedBytes = max(s.copiedBytes, s.previousIteration.copiedBytes)
 	}
 	d.progress.Copied += s.copiedBytes
@@ -155,7 +156,7 @@ func (d *decisionState) timeLeft() time.Duration {
 	var busiestBrokerBytes int64
 	for _, b := range d.brokers {
 		busiestBrokerBytes = max(busiestBrokerBytes, b.inbound.unfinishedBytes,
-			b.outbound.unfinishedBytes, b.betweenDirs.unfinishedBytes)
+			b.outbound.unfinishedBytes, b.dirMoveTraffic.unfinishedBytes)
 	}
 	seconds := float64(busiestBrokerBytes) / float64(d.throttleRate)
 	if p := &d.progress; p.Rate > 0 {

@@ -15,8 +15,8 @@ const (
 	// minRetryDelay and maxRetryDelay bound the delay before a change that Kafka refused is tried again.
 	minRetryDelay = 5 * time.Second
 	maxRetryDelay = 5 * time.Minute
-	// refusalGracePeriod is how long Kafka has to repeat a permanent error before the executor gives up. The executor does
-	// not give up at once, because a tool that replaces ACLs leaves a user without any permissions for a moment.
+	// refusalGracePeriod is how long a permanent error must persist before the executor gives up. The executor does not give
+	// up at once, because a tool that replaces ACLs leaves a user without any permissions for a moment.
 	refusalGracePeriod = 15 * time.Second
 	// fatalErrorExpiry is how long a fatal error (see recordIfFatal) is remembered if Kafka does not repeat it.
 	fatalErrorExpiry = 2 * time.Minute

@@ -30,10 +30,11 @@ func distanceToTarget(s *proposal.Step, replicas []int32) int {
 	return 1 + len(brokerids.Without(s.To, replicas)) + len(brokerids.Without(replicas, s.To))
 }
 
-// partitionClosestToTarget returns the view of a partition that is closer to the target: the current metadata, or the assignment
-// that was confirmed earlier. Metadata that has moved away from the target is normally stale. It is believed in two cases:
+// partitionClosestToTarget returns the view of a partition that is closer to the target: the current metadata, or the
+// assignment that was confirmed earlier. Metadata that is farther from the target than the confirmed assignment is normally
+// stale, and is ignored. In two cases, such metadata is taken to be correct and is returned:
 //
-//   - It shows an assignment that the step cannot have produced, so somebody else has reassigned the partition.
+//   - The metadata shows an assignment that the step cannot have produced, so somebody else has reassigned the partition.
 //   - A broker of the confirmed assignment has since reported that it has no log of the partition.
 func (d *decisionState) partitionClosestToTarget(s *step) *observed.Partition {
 	confirmed := d.history.confirmedAssignments[s.key()]
@@ -84,7 +85,8 @@ func (h *history) rememberConfirmedAssignments(d *decisionState) {
 		switch {
 		case s.phase == skipped || s.reason == OtherReassignment:
 			delete(h.confirmedAssignments, s.key())
-		// Keep what is stored while a reassignment is in flight, or while the metadata lacks the partition or may be stale.
+		// Keep the stored assignment in three cases: a reassignment is in flight; Kafka's metadata lacks the partition or may
+		// be stale (the reason NotShown); or this iteration has used the stored assignment in place of the metadata.
 		case s.phase == copying || s.reason == NotShown || confirmed != nil && s.current == &confirmed.Partition:
 		case confirmed != nil && slices.Equal(confirmed.Replicas, s.current.Replicas):
 			confirmed.Leader = s.current.Leader

@@ -143,7 +143,8 @@ func (d *decisionState) findStalledDirMoves() {
 	for _, move := range moving {
 		if d.observation.at.Sub(lastProgressAt[move.broker.ID]) >= stallThreshold {
 			d.markStalled(move.step, fmt.Sprintf("the copy to log directory %s of broker %d has not reduced its lag for two minutes, while producers write about %s/s to the partitions that move there; "+
-				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks", move.to.Path, move.broker.ID, words.Size(int64(move.broker.betweenDirs.produceRate))))
+				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks",
+				move.to.Path, move.broker.ID, words.Size(int64(move.broker.dirMoveTraffic.produceRate))))
 		}
 	}
 }

@@ -55,7 +55,8 @@ func (d *decisionState) abandonUnfinishedSteps() {
 // because the throttle would slow down the next rebalance, and also the replica itself once it is complete.
 func (d *decisionState) warnAboutFullDisks(s *step) {
 	for _, c := range s.copies {
-		// The throttle rate says how much can arrive before Kafka has deleted the logs of canceled copies.
+		// wouldBeTooFull checks the free space after all copies have ended, which does not depend on any rate. It also checks
+		// the next two broker poll intervals, and uses the rate only to estimate the bytes that arrive in that time.
 		if c.dir.wouldBeTooFull(d.throttleRate) && len(d.warnings) < maxListedItems {
 			d.warn("%s of broker %d has too little space for the rest of %s-%d; make room there at once", c.dir.Path, c.broker.ID, s.Topic, s.Partition)
 		}
@@ -65,8 +66,8 @@ func (d *decisionState) warnAboutFullDisks(s *step) {
 // keepDirMovesPaused keeps the moves between a broker's log directories throttled to a standstill if an abandoned move would
 // fill its target disk. It is the only throttle that a stop leaves behind on purpose.
 func (d *decisionState) keepDirMovesPaused(move *dirMove) {
-	if move.to.wouldBeTooFull(d.throttleRate) && !move.broker.betweenDirs.paused {
-		move.broker.betweenDirs.paused = true
+	if move.to.wouldBeTooFull(d.throttleRate) && !move.broker.dirMoveTraffic.paused {
+		move.broker.dirMoveTraffic.paused = true
 		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", move.broker.ID, move.to.Path)
 	}
 }
@@ -77,8 +78,9 @@ func (d *decisionState) keepDirMovesPaused(move *dirMove) {
 func (d *decisionState) restoreReplicaOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previousIteration.wasNeverReassigned ||
-			s.hasExternalLeaderChange || !s.replicaOrderSuggestsCancellation() || d.isBackingOff(s.key()) || d.metadataMayLackNewReplicas(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.isStartingNow ||
+			s.previousIteration.wasNeverReassigned || s.hasExternalLeaderChange ||
+			!s.isReorderedWithLeavingReplicaLast() || d.isBackingOff(s.key()) || d.metadataMayLackNewReplicas(s) {
 			continue
 		}
 		original := originalOrder(s.Step, s.current.Replicas)
@@ -97,9 +99,9 @@ func (d *decisionState) restoreReplicaOrder() {
 	}
 }
 
-// replicaOrderSuggestsCancellation reports whether the order of the replicas looks like the result of a canceled reassignment:
-// the last replica is one that the step removes, and the order is not the original one.
-func (s *step) replicaOrderSuggestsCancellation() bool {
+// isReorderedWithLeavingReplicaLast reports whether the replicas are out of their original order, and the last replica is one
+// that the step removes. A canceled reassignment leaves such an order.
+func (s *step) isReorderedWithLeavingReplicaLast() bool {
 	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() ||
 		len(s.current.Replicas) != len(s.From) || !isAssignmentOfStep(s.Step, s.current.Replicas) {
 		return false

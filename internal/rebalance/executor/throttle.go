@@ -37,7 +37,8 @@ func LeastCopyTime(bytes int64, brokers int, throttle int64) (least time.Duratio
 	return max(0, time.Duration(bytes/int64(brokers)/rate)*time.Second-quotaWindow), rate
 }
 
-// chooseRate sets d.rate to the user's throttle, or else to the adaptive rate.
+// chooseRate sets d.throttleRate to the user's throttle, or else to the adaptive rate. The adaptive rate continues from
+// d.history.rate, which is the rate of the previous iteration.
 func (d *decisionState) chooseRate() {
 	if d.settings.Throttle > 0 {
 		d.throttleRate = max(d.settings.Throttle, minRate)
@@ -136,8 +137,8 @@ func (d *decisionState) desiredRates(b *broker, current observed.ThrottleRates, 
 		want.Leader = d.desiredRate(b, &b.outbound, current.Leader, want.Leader)
 		want.Follower = d.desiredRate(b, &b.inbound, current.Follower, want.Follower)
 	}
-	if betweenDirs || b.betweenDirs.paused {
-		want.WithinBroker = d.desiredRate(b, &b.betweenDirs, current.WithinBroker, want.WithinBroker)
+	if betweenDirs || b.dirMoveTraffic.paused {
+		want.WithinBroker = d.desiredRate(b, &b.dirMoveTraffic, current.WithinBroker, want.WithinBroker)
 	}
 	return want
 }
@@ -149,9 +150,9 @@ func (d *decisionState) desiredRate(b *broker, traffic *copyTraffic, current, or
 	switch {
 	case traffic.paused: // this comes first, because a full disk would take all its replicas out of sync
 		rate = pausedRate
-	case traffic.hasLaggingFollowerThrottledByOthers && original == nil:
+	case traffic.hasExternallyThrottledLaggingFollower && original == nil:
 		return nil
-	case traffic.hasLaggingFollowerThrottledByOthers:
+	case traffic.hasExternallyThrottledLaggingFollower:
 		rate = max(rate, *original)
 	case current == nil:
 	case d.settings.Stop:

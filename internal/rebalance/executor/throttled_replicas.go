@@ -92,7 +92,7 @@ func (d *decisionState) planThrottledReplicas() {
 	wanted := map[throttleEntry]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase != copying && !s.started || len(s.addingReplicas) == 0 {
+		if s.phase != copying && !s.isStartingNow || len(s.addingReplicas) == 0 {
 			continue
 		}
 		entries := s.throttleEntries()
@@ -119,9 +119,9 @@ func (d *decisionState) needsEntry(s *step, key throttleEntry, existing map[thro
 	case existing[throttleEntry{key.topic, key.side, allReplicas}]:
 		return false
 	case existing[key]:
-		return s.started && d.history.throttleOwnership.belongsToRebalance(key)
+		return s.isStartingNow && d.history.throttleOwnership.belongsToRebalance(key)
 	}
-	return s.started || !d.isBackingOff(wholeTopicKey(key.topic))
+	return s.isStartingNow || !d.isBackingOff(wholeTopicKey(key.topic))
 }
 
 // observedEntries returns the entries of all topics whose configs were just read. The other topics had no entries when they
@@ -143,7 +143,8 @@ func (d *decisionState) observedEntries() map[throttleEntry]bool {
 }
 
 func (d *decisionState) planThrottleRemovals(existing, wanted map[throttleEntry]bool) {
-	// An entry belongs to the rebalance if it did not exist before, even if a process before a restart has written it.
+	// Only entries that belong to the rebalance are removed. The proposal records which entries existed when the rebalance
+	// was planned, so the entries that the rebalance has added since are recognized even after a restart of Sluice.
 	for key := range existing {
 		// Topics whose lists were not read are skipped. That includes deleted topics, whose lists are gone.
 		if d.observation.throttledReplicas[key.topic].Known() && !wanted[key] &&
