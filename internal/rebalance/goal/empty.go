@@ -10,8 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// This file checks that brokers or log directories are empty, so that they can be removed. Each reason why that is not so, or
-// not known, is recorded as a finding. "The user" is the Kafka user that Sluice connects as.
+// This file checks that brokers or log directories are empty, so that they can be removed. A finding is one reason why this
+// goal is not met, or why the result is unknown. The first argument of addNotMet and addUnknown says whether the finding may
+// go away by itself within seconds, so that the check is worth repeating, and whether a person has to fix its cause. "The
+// user" is the Kafka user that Sluice connects as.
 
 // grantDescribeAdvice is the remedy for hidden topics, which are topics that Sluice's Kafka user may not describe. Kafka leaves
 // them out of the metadata without an error (KafkaApis.handleTopicMetadataRequest), but lists their logs
@@ -24,17 +26,18 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 		if !answered {
 			continue
 		}
-		needsMetadataCheck := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
+		// needsMetadataCheck is true unless the logs have already revealed replicas that are assigned to the broker.
+		needsMetadataCheck := c.reportLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
 		// The metadata is checked too, because a broker creates a log only a moment after the controller has given it the
 		// replica.
 		if assigned := c.countAssignedPartitions(id); assigned.count > 0 && needsMetadataCheck {
-			f.notMet(mayResolveSoon, "broker %d is still a replica of %s", id, assigned.describe("partition"))
+			f.addNotMet(mayResolveSoon, "broker %d is still a replica of %s", id, assigned.describe("partition"))
 		}
 	}
 }
 
-// ignoreOfflineDirs drops the offline log directories of the given brokers from c.dirs, and warns of them. It does so only if
-// no topic can be hidden from the user, because only then does the metadata show every replica in these directories.
+// ignoreOfflineDirs drops the offline log directories of the given brokers from c.dirs, and warns of them. If a topic could
+// be hidden from the user, it keeps the directories, because the metadata might not show every replica in them.
 func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *findings, brokers []int32) {
 	isOffline := func(d observed.LogDir) bool { return d.Offline }
 	for _, id := range brokers {
@@ -60,7 +63,7 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		// The metadata does not say in which directory a replica is.
 		if !c.isRunning(id) && c.countAssignedPartitions(id).count > 0 {
-			f.unknown(needsManualFix, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
+			f.addUnknown(needsManualFix, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
 			continue
 		}
 		dirs, answered := c.logDirs(f, id)
@@ -73,9 +76,9 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 		}
 		for _, path := range slices.Compact(slices.Sorted(slices.Values(disks[id]))) {
 			if i := slices.Index(paths, path); i >= 0 {
-				c.checkNoLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
+				c.reportLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
 			} else {
-				f.notMet(needsWaitOrNewPlan, "broker %d has no log directory %s; its log directories are %s", id, path, strings.Join(paths, ", "))
+				f.addNotMet(willNotResolveSoon, "broker %d has no log directory %s; its log directories are %s", id, path, strings.Join(paths, ", "))
 			}
 		}
 	}
@@ -90,7 +93,7 @@ func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
 	}
 	dirs, known := c.dirs[id].Get()
 	if !known {
-		f.unknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+		f.addUnknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
 	}
 	return dirs, known
 }
@@ -110,15 +113,15 @@ func (c *cluster) checkStoppedBrokerEmpty(f *findings, id int32) {
 	reportExcluded(f, fmt.Sprintf("broker %d", id), c.countExcludedReplicas(id))
 	assigned := c.countAssignedPartitions(id)
 	if assigned.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "broker %d %s, and is a replica of %s", id, brokerState, assigned.describe("partition"))
+		f.addNotMet(willNotResolveSoon, "broker %d %s, and is a replica of %s", id, brokerState, assigned.describe("partition"))
 	}
 	switch {
 	case pattern != "":
-		f.unknown(needsManualFix, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, brokerState, pattern, grantDescribeAdvice)
+		f.addUnknown(needsManualFix, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, brokerState, pattern, grantDescribeAdvice)
 	case !known:
-		f.unknown(mayNeedManualFix, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, brokerState, c.undescribableTopicPattern.Err())
+		f.addUnknown(mayNeedManualFix, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, brokerState, c.undescribableTopicPattern.Err())
 	case len(c.topicsMissingFromMetadata) > 0:
-		f.unknown(mayNeedManualFix, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, brokerState, c.topicsMissingFromMetadata[0], grantDescribeAdvice)
+		f.addUnknown(mayNeedManualFix, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, brokerState, c.topicsMissingFromMetadata[0], grantDescribeAdvice)
 	case assigned.count == 0:
 		f.warn("broker %d %s, so its disks were not read; no partition names it", id, brokerState)
 	}
@@ -134,15 +137,16 @@ func (c *cluster) countAssignedPartitions(id int32) (assigned countWithExample) 
 	return assigned
 }
 
-// checkNoLogs records a finding for each kind of log in the directories (see logsByKind), and for each offline directory.
-// location names the broker or the directory in the messages. It returns false if it has reported ordinary or excluded
-// replicas, so that the caller does not report them again.
-func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (needsMetadataCheck bool) {
+// reportLogs records a finding for each kind of log in the directories (see logsByKind), and for each offline directory.
+// location names the broker or the directory in the messages. needsMetadataCheck tells the caller to look for the broker's
+// replicas in the metadata too. It is true unless reportLogs has already reported replicas that the metadata assigns to the
+// broker, which would then be reported twice.
+func (c *cluster) reportLogs(f *findings, id int32, location string, dirs []observed.LogDir) (needsMetadataCheck bool) {
 	var logs logsByKind
 	for i := range dirs {
 		if dirs[i].Offline {
 			// ReplicaManager.describeLogDirs lists no logs for an offline directory.
-			f.unknown(needsManualFix, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
+			f.addUnknown(needsManualFix, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
 				dirs[i].Path, id, stopBrokerAdvice(len(dirs) > 1))
 		}
 		for _, log := range dirs[i].Held {
@@ -151,17 +155,17 @@ func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []obs
 	}
 	reportExcluded(f, location, logs.excluded)
 	if logs.hidden.count > 0 {
-		f.notMet(needsManualFix, "%s holds %s of topics that this user may not describe; %s", location, logs.hidden.describe("replica"), grantDescribeAdvice)
+		f.addNotMet(needsManualFix, "%s holds %s of topics that this user may not describe; %s", location, logs.hidden.describe("replica"), grantDescribeAdvice)
 	}
 	if logs.future.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "%s is receiving %s from another log directory; wait until that is done", location, logs.future.describe("replica"))
+		f.addNotMet(willNotResolveSoon, "%s is receiving %s from another log directory; wait until that is done", location, logs.future.describe("replica"))
 	}
 	if logs.stray.count > 0 {
 		// The last argument adds advice for clusters that may use ZooKeeper. Those list only their running brokers.
-		f.notMet(mayNeedManualFix, "%s still has %s that the metadata does not assign to this broker; wait until Kafka deletes such logs, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogHint(c.brokerList.OnlyRunning))
+		f.addNotMet(mayNeedManualFix, "%s still has %s that the metadata does not assign to this broker; wait until Kafka deletes such logs, or %s%s", location, logs.stray.describe("log"), grantDescribeAdvice, observed.StrayLogHint(c.brokerList.OnlyRunning))
 	}
 	if logs.replicas.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "%s still holds %s", location, logs.replicas.describe("replica"))
+		f.addNotMet(willNotResolveSoon, "%s still holds %s", location, logs.replicas.describe("replica"))
 	}
 	return logs.replicas.count+logs.excluded.count == 0
 }

@@ -41,15 +41,15 @@ func checkFactor(f *findings, partitions []observed.Partition, topic string, fac
 	}
 	// The first argument of each finding says what it takes for the problem to go away.
 	if i == first {
-		f.unknown(mayResolveSoon, "Kafka does not show topic %s: it was deleted, or this user may not describe it", topic)
+		f.addUnknown(mayResolveSoon, "Kafka does not show topic %s: it was deleted, or this user may not describe it", topic)
 	}
 	if reassigning.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "a reassignment is still in flight for %s", reassigning.describe("partition"))
+		f.addNotMet(willNotResolveSoon, "a reassignment is still in flight for %s", reassigning.describe("partition"))
 	}
 	if newestOutOfSync.count > 0 {
-		f.unknown(mayResolveSoon, "the newest replica of %s is not in sync; start its broker if it is down", newestOutOfSync.describe("partition"))
+		f.addUnknown(mayResolveSoon, "the newest replica of %s is not in sync; start its broker if it is down", newestOutOfSync.describe("partition"))
 	}
 	if wrongFactor.count > 0 {
-		f.notMet(mayResolveSoon, "the replication factor is not %d for %s", factor, wrongFactor.describe("partition"))
+		f.addNotMet(mayResolveSoon, "the replication factor is not %d for %s", factor, wrongFactor.describe("partition"))
 	}
 }

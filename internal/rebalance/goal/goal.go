@@ -33,8 +33,8 @@ type Goal struct {
 	// a partition on such a broker. Check cannot find all these brokers itself: it reads cordons from the log directories,
 	// which do not always show a cordon that is set in the broker's config file.
 	PossiblyCordoned []int32
-	// AllowsOfflineDirs lets a removed broker count as empty although one of its log directories is offline. The metadata
-	// then has to prove that the broker has no replicas, as it has to for a broker that is down.
+	// AllowsOfflineDirs lets a removed broker count as empty although one of its log directories is offline. Such a broker is
+	// treated like a broker that is down: the metadata has to prove that no replica is assigned to the broker.
 	AllowsOfflineDirs bool
 }
 
@@ -56,8 +56,9 @@ func Of(p *proposal.Proposal) Goal {
 //   - Topics have their replication factor if each partition has that many replicas, its newest replica is in sync, and it is
 //     not being reassigned.
 //   - Topics are moved if the approved steps have been carried out, and all their replicas are on the chosen brokers.
-//   - Brokers are demoted if they are neither leader nor preferred leader of any partition, and list no log of a hidden topic.
-//     Brokers list such logs although the metadata leaves the topic out.
+//   - Brokers are demoted if they are neither leader nor preferred leader of any partition, and hold no replica of a hidden
+//     topic. The metadata leaves hidden topics out, so a broker might still lead such a partition. Only DescribeLogDirs
+//     reveals these replicas.
 //   - Leaders are balanced if the approved steps have been carried out, and the planned leaders lead. Promoted brokers also
 //     have to be in sync, and to lead their share of the partitions (see proposal.LeaderShare) or of the traffic.
 //   - Other goals are met if the approved steps have been carried out. Imbalance and hidden topics are only warnings.
@@ -65,8 +66,9 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
 	var f findings
 	if err != nil {
-		// The first argument of a finding says what it takes for the problem to go away.
-		f.unknown(mayResolveSoon, "Kafka could not be asked: %v", err)
+		// The first argument of addNotMet and addUnknown says whether the finding may go away by itself within seconds, so
+		// that the check is worth repeating, and whether a person has to fix its cause.
+		f.addUnknown(mayResolveSoon, "Kafka could not be asked: %v", err)
 		return f.verdict()
 	}
 	switch g.Operation.Mode {
@@ -98,14 +100,14 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.warnAboutImbalance(&f, g)
 		c.warnAboutHiddenTopics(&f)
 	default:
-		f.unknown(needsWaitOrNewPlan, "mode %q has no goal that can be checked", g.Operation.Mode)
+		f.addUnknown(willNotResolveSoon, "mode %q has no goal that can be checked", g.Operation.Mode)
 	}
 	return f.verdict()
 }
 
 func reportFullDisks(f *findings, unmet []placement.UnmetGoal) {
 	for _, u := range unmet {
-		f.notMet(needsWaitOrNewPlan, "broker %d: %s", u.Broker, u.Why)
+		f.addNotMet(willNotResolveSoon, "broker %d: %s", u.Broker, u.Why)
 	}
 }
 

@@ -10,8 +10,9 @@ import (
 )
 
 // checkLeaders checks the result of a rebalance that only changes leaders: one that demotes brokers, promotes brokers, or
-// balances leaders. It adds to f each reason why the result is not as intended, together with what it takes for that problem to
-// go away.
+// balances leaders. It adds a finding to f for each reason why the goal is not met, or why the result is unknown. The first
+// argument of addNotMet and addUnknown says whether the finding may go away by itself within seconds, so that the check is
+// worth repeating, and whether a person has to fix its cause.
 func (c *cluster) checkLeaders(f *findings, g Goal) {
 	brokers := brokerids.Union(g.Operation.Brokers) // sorted, without duplicates
 	if g.Operation.Mode == placement.DemoteBrokers {
@@ -52,23 +53,23 @@ func (c *cluster) checkDemoted(f *findings, id int32, demoted []int32) {
 		}
 	}
 	if ledWhileReassigning.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "broker %d still leads %s with a reassignment in flight; demote it again when that is done", id, ledWhileReassigning.describe("partition"))
+		f.addNotMet(willNotResolveSoon, "broker %d still leads %s with a reassignment in flight; demote it again when that is done", id, ledWhileReassigning.describe("partition"))
 	}
 	if preferredWhileReassigning.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "broker %d is the preferred leader of %s with a reassignment in flight; demote it again when that is done", id, preferredWhileReassigning.describe("partition"))
+		f.addNotMet(willNotResolveSoon, "broker %d is the preferred leader of %s with a reassignment in flight; demote it again when that is done", id, preferredWhileReassigning.describe("partition"))
 	}
 	// In the next three messages, "keeps" means that the broker stays the leader or the preferred leader.
 	if onlyDemotedReplicas.count > 0 {
-		f.notMet(needsManualFix, "broker %d keeps %s with replicas only on demoted brokers; add or move a replica", id, onlyDemotedReplicas.describe("partition"))
+		f.addNotMet(needsManualFix, "broker %d keeps %s with replicas only on demoted brokers; add or move a replica", id, onlyDemotedReplicas.describe("partition"))
 	}
 	if onlyDemotedInISR.count > 0 {
-		f.notMet(needsManualFix, "broker %d keeps %s with no other replica in sync that may lead; wait until there is one", id, onlyDemotedInISR.describe("partition"))
+		f.addNotMet(needsManualFix, "broker %d keeps %s with no other replica in sync that may lead; wait until there is one", id, onlyDemotedInISR.describe("partition"))
 	}
 	if withCordonedReplica.count > 0 {
-		f.notMet(needsManualFix, "broker %d keeps %s with a replica on a cordoned broker; uncordon %s, demote, then cordon again", id, withCordonedReplica.describe("partition"), words.Brokers(cordoned, maxListedItems))
+		f.addNotMet(needsManualFix, "broker %d keeps %s with a replica on a cordoned broker; uncordon %s, demote, then cordon again", id, withCordonedReplica.describe("partition"), words.Brokers(cordoned, maxListedItems))
 	}
 	if withoutKnownCause.count > 0 {
-		f.notMet(mayResolveSoon, "broker %d is still the leader or the preferred leader of %s", id, withoutKnownCause.describe("partition"))
+		f.addNotMet(mayResolveSoon, "broker %d is still the leader or the preferred leader of %s", id, withoutKnownCause.describe("partition"))
 	}
 }
 
@@ -89,8 +90,10 @@ func (c *cluster) cordonedBrokers() (ids []int32) {
 // missing from the metadata, so the broker might still lead their partitions.
 func (c *cluster) checkNoHiddenLeaders(f *findings, id int32) {
 	dirs, answered := c.dirs[id].Get()
+	// pattern is an ACL pattern of topics that the user may not describe, such as "pay*". It is empty if the user may
+	// describe all topics. The logs of a broker that does not answer are unknown, so any sign of a hidden topic counts.
 	if pattern, known := c.undescribableTopicPattern.Get(); !answered && (!known || pattern != "" || slices.ContainsFunc(c.topicsMissingFromMetadata, c.mayBeHidden)) {
-		f.unknown(mayNeedManualFix, "broker %d does not answer, and may be the preferred leader of topics that are hidden from this user; %s, or start the broker", id, grantDescribeAdvice)
+		f.addUnknown(mayNeedManualFix, "broker %d does not answer, and may be the preferred leader of topics that are hidden from this user; %s, or start the broker", id, grantDescribeAdvice)
 	}
 	var hidden countWithExample
 	for i := range dirs {
@@ -101,6 +104,6 @@ func (c *cluster) checkNoHiddenLeaders(f *findings, id int32) {
 		}
 	}
 	if hidden.count > 0 {
-		f.unknown(mayNeedManualFix, "broker %d may lead %s that Kafka does not show; %s", id, hidden.describe("partition"), grantDescribeAdvice)
+		f.addUnknown(mayNeedManualFix, "broker %d may lead %s that Kafka does not show; %s", id, hidden.describe("partition"), grantDescribeAdvice)
 	}
 }

@@ -22,22 +22,22 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		ledPartitions := words.Count(replicas.leaderCount, "partition")
 		switch {
 		case !c.isRunning(id):
-			f.notMet(needsManualFix, "broker %d is down; start it", id)
+			f.addNotMet(needsManualFix, "broker %d is down; start it", id)
 		case replicas.lagging.count > 0:
-			f.notMet(needsManualFix, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
+			f.addNotMet(needsManualFix, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
 		case replicas.notElected.count > 0:
-			f.notMet(mayResolveSoon, "broker %d is the preferred leader of %s, but has not been elected", id, replicas.notElected.describe("partition"))
+			f.addNotMet(mayResolveSoon, "broker %d is the preferred leader of %s, but has not been elected", id, replicas.notElected.describe("partition"))
 		case slices.Contains(g.BrokersWithFairTraffic, id):
 			// The broker has its share of the traffic, so the number of partitions that it leads does not matter.
 		// The broker leads clearly fewer partitions than reordering replicas could give it now.
 		case share.LeadsFewerThan(share.Achievable):
-			f.notMet(mayResolveSoon, "broker %d leads %s, but its fair share is %d", id, ledPartitions, share.Achievable)
+			f.addNotMet(mayResolveSoon, "broker %d leads %s, but its fair share is %d", id, ledPartitions, share.Achievable)
 		case share.LeadsFewerThan(share.AfterReassignments):
-			f.notMet(needsWaitOrNewPlan, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
+			f.addNotMet(willNotResolveSoon, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, ledPartitions, share.AfterReassignments)
 		// The promotion had no effect at all, and cordons are the cause. If cordons only reduce the effect, the next case
 		// warns.
 		case !replicas.leadsReplicatedPartition && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
-			f.notMet(needsManualFix, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxListedItems))
+			f.addNotMet(needsManualFix, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxListedItems))
 		case share.LeadsFewerThan(share.WithoutCordons):
 			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, ledPartitions, share.WithoutCordons)
 		}

@@ -9,8 +9,9 @@ import (
 )
 
 // This file checks whether brokers hold a fair part of the data after a rebalance. A broker's share is the number of
-// replicas, and of bytes, that it would hold in a balanced cluster. Each problem is recorded together with what it takes for
-// the problem to go away.
+// replicas, and of bytes, that it would hold in a balanced cluster. Each problem is recorded as a finding. The first argument
+// of addNotMet and addUnknown says whether the finding may go away by itself within seconds, so that the check is worth
+// repeating, and whether a person has to fix its cause.
 
 const (
 	// minShareRatio is the fraction of its share that an added broker has to hold to count as filled. Plans give it far more
@@ -25,18 +26,18 @@ func (c *cluster) checkBrokersFilled(f *findings, g Goal) {
 	shares := c.shares(g)
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(g.Operation.Brokers))) {
 		_, registered := c.brokerList.Broker(id)
-		// A broker that is not running needs a new plan, because starting it does not fill it.
+		// Starting a broker does not fill it, so the findings about a broker that is not running will not resolve soon.
 		switch {
 		case !registered:
-			f.notMet(needsWaitOrNewPlan, "broker %d is not registered; start it", id)
+			f.addNotMet(willNotResolveSoon, "broker %d is not registered; start it", id)
 		case !c.isRunning(id):
-			f.notMet(needsWaitOrNewPlan, "broker %d is down; start it", id)
+			f.addNotMet(willNotResolveSoon, "broker %d is down; start it", id)
 		case !c.dirs[id].Known():
-			f.unknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+			f.addUnknown(mayNeedManualFix, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
 		case !c.acceptsReplicas(id, g):
-			f.notMet(needsWaitOrNewPlan, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
+			f.addNotMet(willNotResolveSoon, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
 		case shares[id].describeDeficit() != "":
-			f.notMet(needsWaitOrNewPlan, "broker %d holds %s", id, shares[id].describeDeficit())
+			f.addNotMet(willNotResolveSoon, "broker %d holds %s", id, shares[id].describeDeficit())
 		}
 	}
 }
@@ -56,8 +57,9 @@ func (c *cluster) acceptsReplicas(id int32, g Goal) bool {
 	return known && !cordoned && !g.Cordons[id] && !g.Operation.Scope.ExcludesBroker(id)
 }
 
-// load is a number of replicas with their total size. Topics that are excluded from the rebalance are not counted.
-type load struct{ replicas, bytes float64 }
+// load is a number of replicas or of partitions, with their total size. The size of a partition is that of one replica.
+// Topics that are excluded from the rebalance are not counted.
+type load struct{ count, bytes float64 }
 
 // replicaShare compares what a broker holds with what it would hold in a balanced cluster.
 type replicaShare struct {
@@ -76,9 +78,9 @@ func (s replicaShare) describeDeficit() string {
 	// A broker with few replicas still has its share if these are large enough.
 	hasEnoughBytes := s.expected.bytes > negligibleBytes && s.held.bytes >= 0.9*s.expected.bytes
 	switch {
-	case s.held.replicas+1 <= minShareRatio*s.expected.replicas && !hasEnoughBytes:
-		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.replicas), "replica"), s.expected.replicas)
-	case s.held.replicas == 0 && 1 <= minShareRatio*s.unweightedReplicas:
+	case s.held.count+1 <= minShareRatio*s.expected.count && !hasEnoughBytes:
+		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.count), "replica"), s.expected.count)
+	case s.held.count == 0 && 1 <= minShareRatio*s.unweightedReplicas:
 		return "0 replicas, and its disks are far smaller than those of the others"
 	case s.held.bytes+s.largestPartitionBytes+negligibleBytes < minShareRatio*s.expected.bytes:
 		return fmt.Sprintf("%s, and its share is about %s", words.Size(int64(s.held.bytes)), words.Size(int64(s.expected.bytes)))
@@ -89,11 +91,11 @@ func (s replicaShare) describeDeficit() string {
 // shares returns the share of each broker that accepts or holds replicas. A broker's share is below the mean if its disks are
 // smaller, or if its rack has more brokers than other racks, because each rack gets an equal part of every partition.
 func (c *cluster) shares(g Goal) map[int32]replicaShare {
-	held, byFactor, largestPartitionBytes := c.loads(g)
+	held, partitionsByFactor, largestPartitionBytes := c.loads(g)
 	var brokers []observed.Broker
 	brokersInRack := map[string]float64{}
 	for _, b := range c.brokerList.Brokers {
-		if c.acceptsReplicas(b.ID, g) || held[b.ID].replicas > 0 {
+		if c.acceptsReplicas(b.ID, g) || held[b.ID].count > 0 {
 			brokers = append(brokers, b)
 			brokersInRack[b.Rack]++
 		}
@@ -106,14 +108,14 @@ func (c *cluster) shares(g Goal) map[int32]replicaShare {
 		if s.capacity > 0 {
 			diskWeight = min(1, s.capacity/meanCapacity)
 		}
-		for factor, partitions := range byFactor {
+		for factor, partitions := range partitionsByFactor {
 			// fraction is the part of these partitions that should have a replica on the broker. With replication factor 3
 			// and 8 brokers, that is 3/8. But if there are 3 racks, and the broker's rack has 6 of the brokers, it is only
 			// 1/6, because the rack gets one replica of each partition.
 			maxReplicasPerRack := float64((factor + len(brokersInRack) - 1) / len(brokersInRack))
 			fraction := min(1, float64(factor)/float64(len(brokers)), maxReplicasPerRack/brokersInRack[b.Rack])
-			s.unweightedReplicas += fraction * partitions.replicas
-			s.expected.replicas += diskWeight * fraction * partitions.replicas
+			s.unweightedReplicas += fraction * partitions.count
+			s.expected.count += diskWeight * fraction * partitions.count
 			s.expected.bytes += diskWeight * fraction * partitions.bytes
 		}
 		out[b.ID] = s
@@ -123,7 +125,7 @@ func (c *cluster) shares(g Goal) map[int32]replicaShare {
 
 // loads returns what each broker holds, the number and size of the partitions for each replication factor, and the
 // size of the largest partition.
-func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largestPartitionBytes float64) {
+func (c *cluster) loads(g Goal) (held map[int32]load, partitionsByFactor []load, largestPartitionBytes float64) {
 	sizes := c.partitionSizes()
 	excluded := map[string]bool{}
 	for _, topic := range g.Operation.ExcludedTopics {
@@ -139,16 +141,16 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largestPa
 		factor := len(p.Replicas) - len(p.Adding)
 		for _, id := range p.Replicas {
 			if !slices.Contains(p.Adding, id) {
-				held[id] = load{held[id].replicas + 1, held[id].bytes + bytes}
+				held[id] = load{held[id].count + 1, held[id].bytes + bytes}
 			}
 		}
-		for len(byFactor) <= factor {
-			byFactor = append(byFactor, load{})
+		for len(partitionsByFactor) <= factor {
+			partitionsByFactor = append(partitionsByFactor, load{})
 		}
-		byFactor[factor] = load{byFactor[factor].replicas + 1, byFactor[factor].bytes + bytes}
+		partitionsByFactor[factor] = load{partitionsByFactor[factor].count + 1, partitionsByFactor[factor].bytes + bytes}
 		largestPartitionBytes = max(largestPartitionBytes, bytes)
 	}
-	return held, byFactor, largestPartitionBytes
+	return held, partitionsByFactor, largestPartitionBytes
 }
 
 // partitionSizes returns the size of the largest log of each partition.

@@ -10,8 +10,9 @@ import (
 )
 
 // This file checks that Kafka has carried out the steps of a plan. A step is the planned change of one partition, from the
-// assignment From to the assignment To. Each deviation is recorded as a finding, together with what it takes for the finding to
-// go away. A topic is hidden if Sluice's Kafka user may not describe it.
+// assignment From to the assignment To. Each deviation is recorded as a finding. The first argument of addNotMet and
+// addUnknown says whether the finding may go away by itself within seconds, so that the check is worth repeating, and whether
+// a person has to fix its cause. A topic is hidden if Sluice's Kafka user may not describe it.
 
 // isReassignedByOthers reports whether somebody else is moving a partition, or has moved it to other brokers. It can tell
 // that only for a step that just reorders replicas, and is false for all other steps.
@@ -80,17 +81,19 @@ func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) 
 // reportUnfinishedSteps records one finding for each group of steps that are not known to be done. hidden counts the steps of
 // topics that Sluice's Kafka user may not be allowed to describe.
 func reportUnfinishedSteps(f *findings, hidden, reassigning, notAsPlanned, unknownLogDirs countWithExample) {
+	// A reassignment in flight can copy data for hours. In contrast, a step that is not as planned may be done already, and
+	// only be missing from the metadata of a broker that is a few seconds behind.
 	if reassigning.count > 0 {
-		f.notMet(needsWaitOrNewPlan, "a reassignment is still in flight for %s", reassigning.describe("partition"))
+		f.addNotMet(willNotResolveSoon, "a reassignment is still in flight for %s", reassigning.describe("partition"))
 	}
 	if notAsPlanned.count > 0 {
-		f.notMet(mayResolveSoon, "the plan does not show for %s", notAsPlanned.describe("partition"))
+		f.addNotMet(mayResolveSoon, "the plan does not show for %s", notAsPlanned.describe("partition"))
 	}
 	if hidden.count > 0 {
-		f.unknown(mayNeedManualFix, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribeAdvice)
+		f.addUnknown(mayNeedManualFix, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribeAdvice)
 	}
 	if unknownLogDirs.count > 0 {
-		f.unknown(mayResolveSoon, "the log directories of %s are not known, because a broker does not answer", unknownLogDirs.describe("partition"))
+		f.addUnknown(mayResolveSoon, "the log directories of %s are not known, because a broker does not answer", unknownLogDirs.describe("partition"))
 	}
 }
 
@@ -98,7 +101,7 @@ func reportNotElected(f *findings, notElected countWithExample, g Goal) {
 	switch {
 	case notElected.count == 0:
 	case g.Operation.Mode.OnlyReorders():
-		f.notMet(mayResolveSoon, "the planned leader does not lead %s; it has to run and be in sync", notElected.describe("partition"))
+		f.addNotMet(mayResolveSoon, "the planned leader does not lead %s; it has to run and be in sync", notElected.describe("partition"))
 	default:
 		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", notElected.describe("partition"))
 	}

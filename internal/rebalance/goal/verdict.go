@@ -63,8 +63,8 @@ type remedy int
 const (
 	// mayResolveSoon findings go away within seconds if their only cause is a broker with stale metadata.
 	mayResolveSoon remedy = iota
-	// needsWaitOrNewPlan findings stay until a reassignment ends or another plan is executed.
-	needsWaitOrNewPlan
+	// willNotResolveSoon findings last longer than a few seconds: until a reassignment ends or another plan is executed.
+	willNotResolveSoon
 	// needsManualFix findings stay until somebody fixes their cause. No plan can do that.
 	needsManualFix
 	// mayNeedManualFix findings may be transient. If they stay, somebody has to fix their cause.
@@ -78,17 +78,19 @@ type findings struct {
 	hasLastingFinding bool
 }
 
-func (f *findings) notMet(kind remedy, format string, args ...any) {
+// addNotMet records a reason why the goal is not met.
+func (f *findings) addNotMet(kind remedy, format string, args ...any) {
 	f.unmet = append(f.unmet, f.recordRemedy(kind, fmt.Sprintf(format, args...)))
 }
 
-func (f *findings) unknown(kind remedy, format string, args ...any) {
+// addUnknown records a reason why it is unknown whether the goal is met.
+func (f *findings) addUnknown(kind remedy, format string, args ...any) {
 	f.unverified = append(f.unverified, f.recordRemedy(kind, fmt.Sprintf(format, args...)))
 }
 
 // recordRemedy updates hasLastingFinding and obstacles for a new finding, and returns the finding's text unchanged.
 func (f *findings) recordRemedy(kind remedy, text string) string {
-	f.hasLastingFinding = f.hasLastingFinding || kind == needsWaitOrNewPlan || kind == needsManualFix
+	f.hasLastingFinding = f.hasLastingFinding || kind == willNotResolveSoon || kind == needsManualFix
 	if kind == needsManualFix || kind == mayNeedManualFix {
 		f.obstacles = append(f.obstacles, text)
 	}

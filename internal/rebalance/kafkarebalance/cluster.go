@@ -46,10 +46,13 @@ func LockHolder(r *apiv1.KafkaRebalance) moves.Holder {
 }
 
 // CheckOthers returns moves.ErrBusy if r has to wait because another KafkaRebalance of its cluster is in the state
-// Rebalancing. The cluster's lock alone does not keep the two apart, because it is kept in memory. After a restart of the
-// operator, the other KafkaRebalance may not have taken the lock again yet.
+// Rebalancing. The cluster's lock alone does not keep the two apart, because the lock is kept in memory. After a restart of
+// the operator, the other KafkaRebalance may not have taken the lock again yet.
 func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
-	// Whether two rebalances may run at the same time depends on their kinds: one that only changes leaders is a kind of its own.
+	// Whether two rebalances may run at the same time depends on their kinds of operation, which the field Mover of a holder
+	// names. InMode returns a copy of the holder whose Mover fits the mode of the plan: a mode that only changes leaders is a
+	// separate kind. PriorityOver returns what a starting operation does about a running one: wait, interrupt it, or run
+	// beside it.
 	ownHolder := LockHolder(r).InMode(PlannedMode(r))
 	for _, other := range all {
 		if other.Name == r.Name || other.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: other}).Verb == LeaveAlone {
@@ -60,7 +63,7 @@ func CheckOthers(r *apiv1.KafkaRebalance, all []*apiv1.KafkaRebalance) error {
 			otherHolder = otherHolder.InMode(PlannedMode(other))
 		}
 		if mayRunTogether := ownHolder.Mover.PriorityOver(otherHolder.Mover) == moves.RunsBeside; !mayRunTogether {
-			return otherHolder.Busy()
+			return otherHolder.Busy() // an error that wraps moves.ErrBusy and names the other KafkaRebalance
 		}
 	}
 	return nil

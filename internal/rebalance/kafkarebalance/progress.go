@@ -49,6 +49,7 @@ func ProgressReport(p executor.Progress) (Report, map[string]string) {
 		message += ", " + statusProgress.Rate
 	}
 	data := map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: formatExecutorState(p)}
+	// p.Left is the estimated time until the rebalance ends, or zero if there is no estimate.
 	if p.Left > 0 {
 		statusProgress.TimeLeft = duration.HumanDuration(p.Left)
 		message += ", about " + statusProgress.TimeLeft + " left"
@@ -138,6 +139,8 @@ const hundredPercent = "100%"
 // For a rebalance that was stopped, see Decision.ReportAfterStop.
 func ReportAfterExecution(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
 	report, data := ReportForResult(result, refreshHint(r))
+	// Sluice encodes facts about the proposal in status.sessionId, and ParseSession decodes them. They include the URL of the
+	// Cruise Control that made the proposal. The URL is empty if Sluice's own planner made the proposal.
 	if result.State == moves.Failed && ParseSession(r.Status.SessionID).CruiseControl.URL != "" {
 		report.Reason = ReasonCruiseControlFailed
 	}
@@ -231,7 +234,7 @@ func (d Decision) ReportAfterStop(r *apiv1.KafkaRebalance, result moves.Result) 
 func Percent(p executor.Progress) int {
 	share := float64(p.Finished) / float64(max(1, p.Partitions))
 	if p.Bytes > 0 {
-		share = p.Moved()
+		share = p.Moved() // the fraction of the bytes that are copied, from 0 to 1
 	}
 	return min(int(100*share), 99)
 }

@@ -20,8 +20,8 @@ import (
 )
 
 // This file describes a proposal to the user, in the status of the KafkaRebalance and in its ConfigMap. A proposal comes from
-// Cruise Control or from the builtin engine, which is Sluice's own planner. Its goal is the result that the user asked for,
-// such as empty brokers.
+// Cruise Control or from the builtin engine, which is Sluice's own planner. A proposal's goal is the result that the user
+// asked for, such as empty brokers.
 
 // Offer is a proposal, together with the status and the ConfigMap data that show it to the user for approval.
 type Offer struct {
@@ -105,8 +105,8 @@ func (r Report) Replanned() Report {
 	return r
 }
 
-// WithVerdict updates an offer that moves nothing with v, which says whether Kafka already meets the goal. EmptyProposalReport
-// lists the cases.
+// WithVerdict completes an empty offer, whose proposal moves nothing. The verdict v says whether Kafka already meets the
+// goal. EmptyProposalReport lists the cases.
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
 	o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r))
 	if o.Report.State == apiv1.RebalanceReady {

@@ -174,6 +174,9 @@ func logDirsOfVolumes(volumes []apiv1.BrokerVolumes) (map[int32][]string, error)
 // the rebalance has begun and after it has ended, so merely creating a KafkaRebalance does not keep new replicas off a
 // directory.
 func DirsBeingEmptied(r *apiv1.KafkaRebalance) map[int32][]string {
+	// Decide returns the controller's next action, and Move means to keep executing the proposal. A KafkaRebalance in the
+	// state Rebalancing gets another action if it is about to stop, for example because the user has paused, edited or
+	// deleted it.
 	if specMode(r) != apiv1.ModeRemoveDisks || r.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: r}).Verb != Move {
 		return nil
 	}

@@ -96,8 +96,8 @@ func stateCondition(r *apiv1.KafkaRebalance, report Report) apiv1.Condition {
 
 // progressOf returns the new status.progress, which is normally the progress in the report. If the report has none:
 //   - While the state stays the same, the old progress is kept.
-//   - After a change of state, only the ConfigMap's name and the percentage are kept. A percentage of 100 is dropped, because
-//     only the state Ready may show it.
+//   - After a change of state, only the ConfigMap's name and the field Moved are kept. Moved is the percentage moved so far,
+//     as text such as "40%". A percentage of 100 is dropped, because only the state Ready may show it.
 func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress {
 	oldProgress := r.Status.Progress
 	switch {

@@ -21,7 +21,8 @@ type Demotion struct {
 }
 
 // DecideDemotion decides which brokers to demote and to promote. requested are the brokers that sluice.dev/demote lists.
-// previouslyDemoted is Demotion.BrokersToRemember of the previous decision. Its brokers are promoted unless they are still requested.
+// previouslyDemoted is Demotion.BrokersToRemember of the previous decision. A previously demoted broker is promoted once the
+// annotation stops listing it.
 func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) (d Demotion) {
 	for _, id := range brokerids.Union(requested, previouslyDemoted) {
 		i := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id })
@@ -32,7 +33,9 @@ func DecideDemotion(s *proposal.Snapshot, requested, previouslyDemoted []int32) 
 			d.Demote = append(d.Demote, id)
 			d.BrokersToRemember = append(d.BrokersToRemember, id)
 		case i < 0: // The broker was removed.
-		case s.Brokers[i].Demoted: // The sluice CLI has demoted the broker too, so only the CLI may promote it.
+		// The annotation does not list this broker, so the field Demoted is set only if the sluice CLI has recorded a
+		// demotion of its own in Kafka. Only the CLI may promote such a broker.
+		case s.Brokers[i].Demoted:
 		default:
 			d.BrokersToRemember = append(d.BrokersToRemember, id)
 			if why := promotionPrecondition(s, &s.Brokers[i]); why != "" {

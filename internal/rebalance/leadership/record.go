@@ -36,8 +36,8 @@ type Status struct {
 // survive a restart.
 type Record struct {
 	Balance, Demotion Status
-	// Demoted are the brokers that were demoted because the annotation sluice.dev/demote listed them. A broker stays listed
-	// after it is removed from the annotation, until it has its share of the leaders back.
+	// Demoted are the brokers that were demoted because the annotation sluice.dev/demote listed them. A broker that is
+	// removed from the annotation stays in this field until the broker has its share of the leaders back.
 	Demoted []int32
 	// ChangedAt is when automatic balancing last began to change leaders. OfferedAt is when balancing offered the user a
 	// full rebalance, because changing leaders was not enough. To make that offer, it requests a proposal that the user can
@@ -72,9 +72,9 @@ func formatTime(t time.Time) string {
 }
 
 // CooldownMessage returns a message that says until when balancing pauses after a change of leaders, or "" if the pause is
-// over.
-func (r Record) CooldownMessage(now time.Time, minDuration time.Duration) string {
-	if end := r.ChangedAt.Add(minDuration); now.Before(end) {
+// over. cooldown is the length of the pause.
+func (r Record) CooldownMessage(now time.Time, cooldown time.Duration) string {
+	if end := r.ChangedAt.Add(cooldown); now.Before(end) {
 		return "pausing until " + formatTime(end) + " after a change of leaders"
 	}
 	return ""

@@ -71,8 +71,9 @@ type rateSum struct{ in, out, windows float32 }
 // Add takes the latest measurement, which may be nil or the same as in the last call, and returns the status to report. It
 // also returns an Imbalance once an overload has lasted for minDuration, and again after each further minDuration.
 //
-// From the first returned Imbalance until the overload ends, the Status is normally zero, which tells the caller to keep the
-// status that it has.
+// From the first returned Imbalance until the overload ends, Add returns the empty Status{}, which tells the caller to keep
+// its current status. The exception is the state Waiting, which Add returns whenever the cluster is unstable or the
+// measurement is unusable.
 func (w *ImbalanceDetector) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
 	if why := unstableReason(s); why != "" {
 		w.Reset()

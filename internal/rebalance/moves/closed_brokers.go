@@ -60,6 +60,8 @@ const maxAnnotatedBrokers = 100_000
 // sluice.dev/cordon.
 func (p Policy) BrokersClosedToReplicas() (ClosedBrokers, error) {
 	closed := ClosedBrokers{}
+	// RebalanceOwner returns one of three setups: Strimzi does everything, Sluice only rebalances a cluster that Strimzi
+	// runs, or Sluice does everything (SluiceRunsCluster). In the first two, Strimzi runs the cluster.
 	if p.RebalanceOwner() != SluiceRunsCluster {
 		for _, id := range autorebalance.ScalingOf(p.Pools, nil).Leaving {
 			closed[id] = Draining

@@ -18,8 +18,8 @@ import (
 )
 
 // Policy says which kinds of partition reassignment the Kubernetes resources of a cluster allow. Every method is a pure
-// function of the fields. An invalid annotation affects only the methods that depend on it, so that a running rebalance can
-// always be stopped.
+// function of the fields. Each method parses only the annotations that it needs. If all annotations were validated up front,
+// a typo in any of them would also fail the calls that stop a running rebalance.
 //
 // Only the field Kafka is required, because the admission webhook knows nothing but that manifest. A check that depends on
 // another field passes if that field is not set.
@@ -177,21 +177,22 @@ func blockedIf(condition bool, cause Cause, format string, args ...any) Blocker 
 	return Blocker{Cause: cause, Message: fmt.Sprintf(format, args...)}
 }
 
-// Blocker returns the first thing that keeps an operation from running.
-func (p Policy) Blocker(m Mover) Blocker {
+// Blocker returns the first reason why an operation may not run. A Mover is a kind of operation, such as changing the
+// replication factor of topics (ReplicationFactor) or executing a KafkaRebalance resource (KafkaRebalance).
+func (p Policy) Blocker(operationKind Mover) Blocker {
 	var checks []func() Blocker
 	switch {
-	case m == ReplicationFactor:
+	case operationKind == ReplicationFactor:
 		// A paused Kafka does not block this operation, because KafkaTopics have their own strimzi.io/pause-reconciliation.
 		checks = append(checks, p.needsReplicationFactorEngine)
 		if p.RebalanceOwner() == SluiceBesideStrimzi {
 			checks = append(checks, p.needsMovesUnpaused)
 		}
 	// These are the leader changes that Sluice makes by itself, for sluice.dev/keep-balanced and sluice.dev/demote.
-	case m == AutoLeaderBalancing, m == Demotion:
+	case operationKind == AutoLeaderBalancing, operationKind == Demotion:
 		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused,
 			p.needsReconciliationUnpaused, p.needsClusterID)
-	case m == KafkaRebalance, m == RequestedLeaderRebalance && p.RebalanceOwner() == SluiceRunsCluster:
+	case operationKind == KafkaRebalance, operationKind == RequestedLeaderRebalance && p.RebalanceOwner() == SluiceRunsCluster:
 		// A KafkaRebalance has its own throttle and pause, so the Kafka's annotations for those are not checked.
 		checks = append(checks, p.needsSluiceRunningCluster, p.needsReconciliationUnpaused)
 	default:
@@ -208,12 +209,12 @@ func (p Policy) Blocker(m Mover) Blocker {
 
 // ScaleDownBlocker returns the Blocker that keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
 func (p Policy) ScaleDownBlocker() Blocker {
-	mover := Scaling
+	operationKind := Scaling // empties or fills the brokers of a cluster that Strimzi runs
 	if p.RebalanceOwner() == SluiceRunsCluster {
-		mover = KafkaRebalance
+		operationKind = KafkaRebalance
 	}
 	const mode = apiv1.ModeRemoveBrokers
-	return cmp.Or(p.Blocker(mover), p.needsValidModes(),
+	return cmp.Or(p.Blocker(operationKind), p.needsValidModes(),
 		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add that mode there, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
 }
 
@@ -277,8 +278,9 @@ func (p Policy) needsBuiltinEngine() Blocker {
 		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSettingName())
 }
 
-// needsReplicationFactorEngine requires something that can change the replication factor of topics: the builtin executor, or a
-// Cruise Control. TopicsEngine names it, and is empty if the cluster relies on a Cruise Control whose URL no annotation gives.
+// needsReplicationFactorEngine requires something that can change the replication factor of topics: the builtin executor, or
+// a Cruise Control. Kafka.TopicsEngine returns which of the two changes replication factors in this cluster. It returns "" if
+// the cluster needs Cruise Control for that, but the annotation sluice.dev/cruise-control-url is missing.
 func (p Policy) needsReplicationFactorEngine() Blocker {
 	return blockedIf(p.Kafka.TopicsEngine() == "", OtherEngine,
 		"Sluice does not know the URL of the cluster's Cruise Control (annotate the Kafka with sluice.dev/cruise-control-url, "+

@@ -1,6 +1,7 @@
 package moves
 
-// Mover is a kind of operation that reassigns partitions.
+// Mover is a kind of operation that reassigns partitions, such as a scale-down or a demotion. It says why partitions are
+// reassigned, not which component does the work. This file defines what happens when two operations conflict in one cluster.
 type Mover int
 
 // Values of Mover.
@@ -20,8 +21,8 @@ const (
 	AutoLeaderBalancing
 	// Demotion demotes and promotes brokers for the annotation sluice.dev/demote.
 	Demotion
-	// CLIRebalance is `sluice rebalance`. It is another process, so it has no priority: it recognizes other operations by their
-	// reassignments in Kafka.
+	// CLIRebalance is `sluice rebalance`. It runs outside the operator's process, so the conflict rules in this file do not
+	// apply to it. The CLI recognizes other operations by their reassignments in Kafka.
 	CLIRebalance
 )
 
@@ -30,16 +31,18 @@ func (m Mover) OnlyChangesLeaders() bool {
 	return m == RequestedLeaderRebalance || m == AutoLeaderBalancing || m == Demotion
 }
 
-// Priority is what an operation does if it wants to start while another operation is running in its cluster.
+// Priority is the reaction to a conflict, not a rank: what an operation does if it wants to start while another operation is
+// running in its cluster.
 type Priority int
 
 // Values of Priority.
 const (
-	// Waits until the other operation has ended.
+	// Waits means that the starting operation waits until the other operation has ended.
 	Waits Priority = iota
-	// Interrupts the other operation, which stops cleanly and starts again afterwards.
+	// Interrupts means that the starting operation interrupts the other operation, which stops cleanly and starts again
+	// afterwards.
 	Interrupts
-	// RunsBeside the other operation.
+	// RunsBeside means that both operations run at the same time.
 	RunsBeside
 )
 

@@ -44,13 +44,13 @@ type Run struct {
 
 	// current is nil unless a plan is being executed.
 	current *execution
-	// executedPlans counts the plans that have ended without meeting the goal. stepsToVerify are the reassignments of the last
-	// such plan. If the next plan is empty, Verify still checks that they were carried out.
-	executedPlans int
-	stepsToVerify []proposal.Step
-	// brokerWait limits how long Plan waits for brokers that do not answer. goalWait limits how long Verify waits for brokers
-	// whose metadata is behind.
-	brokerWait, goalWait goal.SettleTimer
+	// plansThatMissedGoal counts the plans that have ended without meeting the goal. stepsToVerify are the reassignments of
+	// the last such plan. If the next plan is empty, Verify still checks that they were carried out.
+	plansThatMissedGoal int
+	stepsToVerify       []proposal.Step
+	// unansweredBrokersTimer limits how long Plan waits for brokers that do not answer. goalWait limits how long Verify waits
+	// for brokers whose metadata is behind.
+	unansweredBrokersTimer, goalWait goal.SettleTimer
 	// failures counts the failed attempts in a row, and retryAt is when the next attempt is due.
 	failures int
 	retryAt  time.Time
@@ -64,8 +64,8 @@ type execution struct {
 	isOutOfDate bool
 	// stopFailingSince is zero unless the last attempt to stop has failed.
 	stopFailingSince time.Time
-	// missedGoal reports that Verify has asked for another plan. stepsToVerify are the reassignments that Verify had to find
-	// completed in Kafka, in addition to the goal's operation.
+	// missedGoal reports that Verify has asked for another plan. stepsToVerify are the planned reassignments that were part
+	// of the missed goal. EndPlan copies them to Run.stepsToVerify.
 	missedGoal    bool
 	stepsToVerify []proposal.Step
 }
@@ -201,9 +201,9 @@ func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
 // without the answer.
 func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
 	unansweredBrokers := snapshot.Unanswered()
-	// brokerWait serves as a timeout here. Settling means "may resolve by itself", and IsFinal is true once all brokers have
-	// answered or the time is up.
-	if !r.brokerWait.IsFinal(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
+	// This is a plain timeout, and no goal is checked. The timer takes its input as a Verdict, in which Settling means "keep
+	// waiting". IsFinal returns true once all brokers have answered or the time is up.
+	if !r.unansweredBrokersTimer.IsFinal(goal.Verdict{Settling: len(unansweredBrokers) > 0}, r.clock.Now()) {
 		return nil, fmt.Errorf("%w %s", ErrAwaitingReplicaSizes, words.Brokers(unansweredBrokers, words.DefaultListLimit))
 	}
 	plan, err := proposal.Make(snapshot, op)
@@ -246,7 +246,7 @@ func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Setting
 	e.progress = progress
 
 	isOverdue := r.limits.maxDuration > 0 && r.clock.Since(e.startedAt) >= r.limits.maxDuration
-	result := Result{Progress: progress, NextCallDelay: progress.Again}
+	result := Result{Progress: progress, NextCallDelay: progress.Again} // Again is the delay that the engine asks for
 	switch isRunning := progress.State == executor.Running && !isOverdue; {
 	case isRunning && (stopRequested || e.isOutOfDate):
 		result.State = Stopping
@@ -304,7 +304,7 @@ type Checker func(context.Context, goal.Goal) goal.Verdict
 // Verify checks the goal and decides whether to plan again. Call it after the state MovesEnded, or for a plan without steps.
 func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	e := r.current
-	result := Result{Plans: r.executedPlans}
+	result := Result{Plans: r.plansThatMissedGoal}
 	if e != nil {
 		result.Progress = e.progress
 		result.Plans++
@@ -350,7 +350,7 @@ func (r *Run) EndPlan() {
 		return
 	}
 	if r.current.missedGoal {
-		r.executedPlans++
+		r.plansThatMissedGoal++
 		r.stepsToVerify = r.current.stepsToVerify
 	}
 	r.current = nil
@@ -358,7 +358,7 @@ func (r *Run) EndPlan() {
 }
 
 // IsReplanning reports whether an earlier plan of this request has missed the goal, so that the next plan is for the rest.
-func (r *Run) IsReplanning() bool { return r.executedPlans > 0 }
+func (r *Run) IsReplanning() bool { return r.plansThatMissedGoal > 0 }
 
 // Restart resets the counts of plans and failures, so that the next plan is the first one of a new request. It keeps the plan
 // that is being executed, so the time limit of a stop in progress does not start again.

@@ -15,7 +15,9 @@ import (
 // allows only the moves that gain most per byte.
 //
 // A broker's share is what the broker would hold in a perfectly balanced cluster. The desired deviation is the standard
-// deviation of disk usage that counts as balanced. An added broker is a broker that the operation asks to fill.
+// deviation of disk usage that counts as balanced. An added broker is a broker that the operation asks to fill. A broker's
+// share of the replicas is a range, from minShareToMeanRatio to maxShareToMeanRatio times the mean per broker. Both ratios
+// are 1, unless the broker's disk size or rack calls for fewer or more replicas.
 
 // DefaultDeviation is the default of Operation.TargetDiskDeviation.
 const DefaultDeviation = 0.042
@@ -63,8 +65,9 @@ func (p *planner) balance() {
 		if !moved && !reordered {
 			return
 		}
-		// If the round has emptied a broker that may get no replicas, the other brokers' shares grow.
-		if p.omitEmptyOutOfScopeBrokers() {
+		// Operation.Scope can forbid a broker to receive replicas. Once such an out-of-scope broker is empty, it stops
+		// counting in the means per broker, so the other brokers' shares grow.
+		if p.omitEmptyOutOfScopeBrokersFromMeans() {
 			p.computeBrokerShares()
 			p.recountTotals()
 		}
@@ -181,8 +184,8 @@ func (p *planner) replicasAreBalanced() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		replicas := float64(b.replicas)
-		share := b.maxRelativeReplicas * p.meanReplicas
-		if b.isDestination && (p.replicaDeficit(b) > 0 || replicas > max(maxReplicaRatio*share, share+2)) {
+		maxShare := b.maxShareToMeanRatio * p.meanReplicas
+		if b.mayReceiveReplicas && (p.replicaDeficit(b) > 0 || replicas > max(maxReplicaRatio*maxShare, maxShare+2)) {
 			return false
 		}
 	}
@@ -193,15 +196,15 @@ func (p *planner) replicasAreBalanced() bool {
 // share: within one replica, or at minReplicaRatio of it (minAddedRatio for an added broker).
 func (p *planner) replicaDeficit(b *broker) float64 {
 	replicas := float64(b.replicas)
-	share := b.minRelativeReplicas * p.meanReplicas
+	minShare := b.minShareToMeanRatio * p.meanReplicas
 	minRatio := minReplicaRatio
 	if b.added {
 		minRatio = minAddedRatio
 	}
-	if replicas >= minRatio*share || replicas > share-1 {
+	if replicas >= minRatio*minShare || replicas > minShare-1 {
 		return 0
 	}
-	return share - replicas
+	return minShare - replicas
 }
 
 func (p *planner) disksAreBalanced() bool { return p.diskImbalance() <= 1 }
@@ -212,7 +215,7 @@ func (p *planner) diskImbalance() float64 {
 	deviation, _, _ := p.diskDeviation()
 	ratio := deviation / p.desiredDeviation
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.added && b.isDestination {
+		if b := &p.brokers[i]; b.added && b.mayReceiveReplicas {
 			ratio = max(ratio, p.usageDeficit(b)/p.toleratedDeficit())
 		}
 	}
@@ -288,7 +291,8 @@ func (p *planner) restoreTargets(assignments []int32) {
 		part := &p.partitions[i]
 		assignments = assignments[copy(part.target, assignments):]
 		assignments = assignments[copy(part.targetDirs(), assignments):]
-		part.movedInRound = part.targetWritten && !slices.Equal(part.target, part.baseline)
+		// A target that the planner has never modified still equals its baseline, so the comparison is skipped for speed.
+		part.movedInRound = part.everModifiedByPlanner && !slices.Equal(part.target, part.baseline)
 	}
 	p.recountTotals()
 }

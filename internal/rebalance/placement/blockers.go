@@ -18,7 +18,7 @@ import (
 // leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
 func (p *planner) leftOutReason(part *partition) string {
 	if p.op.Mode == ChangeReplicationFactor {
-		return p.factorBlockers[part]
+		return p.replicationFactorProblems[part]
 	}
 	if p.op.Mode == DemoteBrokers {
 		return p.describeDemotionBlocker(part)
@@ -165,7 +165,7 @@ func (p *planner) fullDiskRemedy() string {
 // describeFillBlocker explains what keeps an added broker from getting its share, which is the replicas and bytes that it
 // would hold in a balanced cluster. It returns "" if there is no cause that the user could fix.
 func (p *planner) describeFillBlocker(b *broker) string {
-	if b.rack == p.noRack && b.replicas == 0 && p.replicas > 0 {
+	if b.rack == p.noRackIndex && b.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and moving replicas to it would reduce rack awareness; set its broker.rack"
 	}
 	missingReplicas := p.replicaDeficit(b)
@@ -174,10 +174,12 @@ func (p *planner) describeFillBlocker(b *broker) string {
 		return ""
 	}
 	// Name the pinned partitions as the cause only if they explain at least half of the replicas or bytes that the broker
-	// lacks. For example, if 10% of all replicas are pinned, they explain a deficit of 10% of the broker's share.
+	// lacks. For example, if 10% of all replicas are pinned, they explain a deficit of 10% of the broker's share. The
+	// smallest fair share of replicas is minShareToMeanRatio times meanReplicas. That ratio is normally 1, and is lower for a
+	// broker with a small disk or in a rack with many brokers.
 	pinned := p.sumPinnedPartitions()
 	explainsReplicas := missingReplicas > 0 &&
-		pinned.replicas/float64(p.replicas)*b.minRelativeReplicas*p.meanReplicas >= missingReplicas/2
+		pinned.replicas/float64(p.replicas)*b.minShareToMeanRatio*p.meanReplicas >= missingReplicas/2
 	explainsBytes := missingBytes > 0 && pinned.bytes/p.bytes*p.meanUsage/b.usagePerByte >= missingBytes/2
 	if pinned.blocker == nil || !explainsReplicas && !explainsBytes {
 		return ""

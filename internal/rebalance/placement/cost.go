@@ -40,7 +40,9 @@ func (p *planner) updateCost(i int32) {
 func (p *planner) balanceGain(part *partition, from int32) float64 {
 	curve := &p.brokerCosts[from]
 	bytes := float64(part.bytes)
-	return bytes*(curve.slope-curve.square*bytes) + curve.base - p.costIncreasePerReplica
+	// curve.base is the cost, in uneven replica counts, of adding one more replica, and it rises by baseCostStep with each
+	// replica that the broker holds. Removing a replica saves what adding the last replica has cost, which is one step less.
+	return bytes*(curve.slope-curve.square*bytes) + curve.base - p.baseCostStep
 }
 
 // canTakeReplica reports whether a broker can take a replica of the partition. The broker must stay within its disk limit,
@@ -84,6 +86,6 @@ func (p *planner) cheapestWithoutLeaderSkew(part *partition, replica, r int, cos
 			}
 		}
 	}
-	p.effortForTests += int(p.racks[r].end - p.racks[r].first)
+	p.candidatesEvaluated += int(p.racks[r].end - p.racks[r].first)
 	return to, cost
 }

@@ -7,10 +7,11 @@ import (
 
 // The planner chooses the placement with the lowest cost. Crowding is the part of that cost that penalizes spreading a
 // topic's replicas unevenly. A broker's share of a topic is the number of its replicas that the broker would hold if they
-// were spread evenly.
+// were spread evenly. That is normally the topic's mean per broker. A broker's disk size or rack can call for fewer or more
+// replicas, so the share is a range: from minShareToMeanRatio to maxShareToMeanRatio times the mean.
 //
-// Crowding is zero within a range around that share, so there disk usage alone decides where a replica goes. Outside the
-// range, each replica costs more than the previous one.
+// Crowding is zero while a broker's replica count is close to its share, so disk usage alone then decides where a replica
+// goes. Outside that tolerated range, each replica costs more than the previous one.
 //
 // For a replica that has to be copied, crowding also grows with the size of the topic's partitions. Otherwise the gain in
 // disk balance would outweigh crowding, and an empty broker would be filled with one large topic. For a replica that is
@@ -94,7 +95,7 @@ func (p *planner) markBrokersToFill() {
 	anyNeedsFilling := false
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.needsFilling = b.isDestination && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minRelativeReplicas*p.meanReplicas)
+		b.needsFilling = b.mayReceiveReplicas && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minShareToMeanRatio*p.meanReplicas)
 		anyNeedsFilling = anyNeedsFilling || b.needsFilling
 	}
 	for i := range p.topics {
@@ -115,9 +116,9 @@ func (p *planner) topicCrowding(t *topic, brokerIndex, replicasHeld int32, slope
 	newCount := float64(replicasHeld + 1)
 	switch {
 	case replicasHeld >= t.maxPerBroker:
-		return p.crowdingCost + slope*max(0, newCount-(t.meanReplicas*b.maxRelativeReplicas*maxTopicRatio+topicReplicaSlack))
-	case b.needsFilling && newCount <= t.meanReplicas*b.minRelativeReplicas:
-		share := t.meanReplicas * b.minRelativeReplicas
+		return p.crowdingCost + slope*max(0, newCount-(t.meanReplicas*b.maxShareToMeanRatio*maxTopicRatio+topicReplicaSlack))
+	case b.needsFilling && newCount <= t.meanReplicas*b.minShareToMeanRatio:
+		share := t.meanReplicas * b.minShareToMeanRatio
 		return -t.slope*(share-newCount+1) - (t.copySlope-t.slope)*max(0, sizeRewardRatio*share-newCount)
 	}
 	return 0

@@ -54,10 +54,12 @@ func (p *planner) isOutOfSync(part *partition, b int32) bool {
 	return part.underReplicated && slices.Contains(part.baseline, b) && p.isCurrentReplica(part, b) && !p.inISR(part, b)
 }
 
-// hasOtherEligibleLeader reports whether a partition would still have a replica that may lead after one of its replicas
-// moves to a demoted broker. The partition normally needs two replicas that may lead, because one of them could be the
-// replica that moves. One is enough if the replica that moves is on a broker that is being emptied. The mode ChangeReplicationFactor
-// moves no replica, so it needs none.
+// hasOtherEligibleLeader reports whether a partition can give a replica to a demoted broker and still keep an eligible
+// leader. The function is not told which replica will move. The number of eligible leaders that it requires is:
+//
+//   - Normally two, because the replica that moves could be one of them.
+//   - One, if the partition has a replica on a broker that is being emptied. That replica is assumed to be the one that moves.
+//   - None in the mode ChangeReplicationFactor, where the demoted broker gets an additional replica and no replica moves.
 func (p *planner) hasOtherEligibleLeader(part *partition) bool {
 	eligible := 0
 	for _, b := range part.target {
@@ -76,8 +78,9 @@ func (p *planner) orderFollowers() {
 		part := &p.partitions[i]
 		hasBrokerToDemote := p.op.Mode == DemoteBrokers && p.mayReorder(part) &&
 			slices.ContainsFunc(part.target, func(b int32) bool { return p.brokers[b].inOperation })
-		// A target that was written to may equal the assignment in Kafka again. Only isChanged compares the two.
-		if !part.targetWritten && !hasBrokerToDemote {
+		// Skip the partitions that the planner has never modified, unless they have a broker to demote. The planner may also
+		// have undone its modifications, so the second sort below uses isChanged to check for a real difference from Kafka.
+		if !part.everModifiedByPlanner && !hasBrokerToDemote {
 			continue
 		}
 		// A new replica has the index -1, which as a uint sorts last.

@@ -39,7 +39,8 @@
 //
 // One pass through the phases is a round. The assignments after a round are the baseline of the next round, which charges
 // fees only for moves away from that baseline. Rounds repeat until a round changes nothing, so planning again on the result
-// yields an empty plan. Finally, demoted brokers, which should lead no partitions, go to the end of the changed assignments.
+// yields an empty plan. Finally, in each partition that changes, the demoted brokers move to the end of the replica list,
+// because they should lead no partitions.
 //
 // The other modes use parts of this sequence. RemoveBrokers and RelieveDisks move only the replicas that have to move, and
 // then choose leaders. BalanceLeaders, DemoteBrokers and PromoteBrokers only choose leaders. RemoveDisks and ChangeReplicationFactor
@@ -48,15 +49,16 @@
 // # Traffic
 //
 // If the partitions have measured traffic, the planner first makes the changes that the operation requires. A search then
-// replaces phase 2 and the balancing in phase 4 (traffic_search.go). RelieveDisks, RemoveDisks and ChangeReplicationFactor ignore traffic.
-// The search adds two terms to the cost. The second term is added once for each kind of traffic: all bytes in, bytes in from
-// producers, and bytes out. Each broker has a traffic limit, normally TargetMaxTrafficRatio times the mean, and a weight that grows
-// while the broker exceeds that limit:
+// replaces phase 2 and the balancing in phase 4 (traffic_search.go). RelieveDisks, RemoveDisks and ChangeReplicationFactor
+// ignore traffic. The search adds two terms to the cost. The second term is added once for each kind of traffic: all bytes
+// in, bytes in from producers, and bytes out. Each broker has a traffic limit, normally TargetMaxTrafficRatio times the mean,
+// and a traffic weight that grows while the broker exceeds that limit:
 //
 //	  leaderWeight · Σ (leaders / mean − 1)²
-//	+ Σ weight of the broker · (traffic above its limit / mean)²
+//	+ Σ traffic weight of the broker · (traffic above its limit / mean)²
 //
-// In this search the fees are fixed. Instead, the weight of each term grows until the imbalance that the term measures is
-// small enough. A leader change has a lower fee than a copy, so the search changes leaders first, and then moves replicas
-// that are small and busy.
+// Without traffic, the planner allows more moves by lowering the price. This search keeps the price fixed, and allows more
+// moves by raising the weights: diskWeight, replicaWeight, leaderWeight and the traffic weight of each broker. Each weight
+// grows until the imbalance that it multiplies is small enough. A leader change has a lower fee than a copy, so the search
+// changes leaders first, and then moves replicas that are small and busy.
 package placement

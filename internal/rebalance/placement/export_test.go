@@ -7,5 +7,5 @@ func Steps(brokers []Broker, partitions []Partition, op Operation) (int, error) 
 		return 0, err
 	}
 	p.run()
-	return p.effortForTests, nil
+	return p.candidatesEvaluated, nil
 }

@@ -160,7 +160,7 @@ type relocateFunc func(h *diskReplica, move bool) (fits bool)
 func (p *planner) relocateToOtherDir(r *diskReplica, move bool) bool {
 	b := &p.brokers[r.part.target[r.replica]]
 	dirs := r.part.targetDirs()
-	if !b.isDestination {
+	if !b.mayReceiveReplicas {
 		return false
 	}
 	to := p.bestDir(b.dirs, r.part.bytes)

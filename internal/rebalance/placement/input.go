@@ -12,7 +12,9 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := op.validateAndDefault(); err != nil {
 		return nil, err
 	}
-	p := &planner{op: op, diskWeight: 1, replicaWeight: 0.1, noRack: -1}
+	// noRackIndex is the index of the entry in p.racks that groups the brokers without a rack. It stays -1 unless some
+	// brokers have a rack and others do not.
+	p := &planner{op: op, diskWeight: 1, replicaWeight: 0.1, noRackIndex: -1}
 	// When brokers are removed or added, the number of bytes to copy hardly depends on which replicas move. Balancing the
 	// replica counts is then almost free, so these modes give it more weight.
 	switch op.Mode {
@@ -34,7 +36,7 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := p.addPartitions(partitions, index); err != nil {
 		return nil, err
 	}
-	p.omitEmptyOutOfScopeBrokers()
+	p.omitEmptyOutOfScopeBrokersFromMeans()
 	p.computeBrokerShares()
 	p.recountTotals()
 	p.setDiskLimits()
@@ -88,7 +90,7 @@ func (p *planner) addBroker(b broker) {
 		b.leaving = b.outOfScope
 		b.added = !b.outOfScope
 	}
-	b.isDestination = b.unavailableReason() == "" && (inOperation || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
+	b.mayReceiveReplicas = b.unavailableReason() == "" && (inOperation || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
 	b.inOperation = inOperation
 	b.setLeadership(p.op.Mode)
 	p.hasDemoted = p.hasDemoted || b.Demoted
@@ -98,6 +100,8 @@ func (p *planner) addBroker(b broker) {
 // setLeadership applies a requested demotion or promotion to the broker, and decides whether the broker may become the
 // preferred leader of more partitions.
 func (b *broker) setLeadership(mode Mode) {
+	// OnlyReorders is true for the modes that only change the order of replicas, and so the leaders. Of these modes, only
+	// DemoteBrokers and PromoteBrokers name brokers, so a broker that the operation names is being demoted or promoted.
 	if b.inOperation && mode.OnlyReorders() {
 		b.Demoted = mode == DemoteBrokers
 	}
@@ -107,7 +111,7 @@ func (b *broker) setLeadership(mode Mode) {
 // sortByRack groups the brokers by rack and builds p.racks. In each rack, the brokers that can get replicas come first.
 func (p *planner) sortByRack() {
 	slices.SortFunc(p.brokers, func(a, b broker) int {
-		return cmp.Or(cmp.Compare(a.Rack, b.Rack), compareBools(b.isDestination, a.isDestination), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.Rack, b.Rack), compareBools(b.mayReceiveReplicas, a.mayReceiveReplicas), cmp.Compare(a.ID, b.ID))
 	})
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -116,34 +120,34 @@ func (p *planner) sortByRack() {
 		}
 		r := &p.racks[len(p.racks)-1]
 		b.rack = int32(len(p.racks) - 1)
-		if b.isDestination {
+		if b.mayReceiveReplicas {
 			r.end++
 		}
 	}
 	if len(p.racks) > 1 && p.brokers[0].Rack == "" {
-		p.noRack = 0
+		p.noRackIndex = 0 // The empty rack name sorts first.
 	}
 	p.countRemainingBrokers()
 }
 
 // countRemainingBrokers counts the brokers that stay in each rack after the operation, and the racks that keep a broker.
 func (p *planner) countRemainingBrokers() {
-	p.remainingRacks = 0
+	p.racksAfterOperation = 0
 	for r := range p.racks {
-		p.racks[r].remainingBrokers = 0
+		p.racks[r].brokersAfterOperation = 0
 		p.racks[r].outOfScopeBrokers = 0
 	}
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.staysInCluster() {
-			p.racks[b.rack].remainingBrokers++
+			p.racks[b.rack].brokersAfterOperation++
 			if b.outOfScope {
 				p.racks[b.rack].outOfScopeBrokers++
 			}
 		}
 	}
 	for r := range p.racks {
-		if p.racks[r].remainingBrokers > 0 && int32(r) != p.noRack {
-			p.remainingRacks++
+		if p.racks[r].brokersAfterOperation > 0 && int32(r) != p.noRackIndex {
+			p.racksAfterOperation++
 		}
 	}
 }

@@ -204,7 +204,7 @@ func (part *partition) swap(i, j int) {
 			list[i], list[j] = list[j], list[i]
 		}
 	}
-	part.targetWritten = true
+	part.everModifiedByPlanner = true
 }
 
 // countLeader adds a partition to the counts of its preferred leader, or subtracts it if sign is -1.

@@ -98,11 +98,11 @@ func (p *planner) chooseDir(part *partition, to int32) (dir int32, fits bool) {
 	b := &p.brokers[to]
 	if i := slices.Index(part.baseline, to); i >= 0 {
 		d := part.baselineDirs()[i]
-		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].byteLimit; fits || !b.isDestination {
+		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].byteLimit; fits || !b.mayReceiveReplicas {
 			return d, fits
 		}
 	}
-	if d, isCurrent := p.currentDir(part, to); isCurrent && (d == noDir || !b.isDestination) {
+	if d, isCurrent := p.currentDir(part, to); isCurrent && (d == noDir || !b.mayReceiveReplicas) {
 		return d, d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].byteLimit
 	}
 	d := p.bestDir(b.dirs, part.bytes)

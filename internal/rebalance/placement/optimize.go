@@ -14,19 +14,21 @@ import "slices"
 // and skips the racks that cannot be cheap enough.
 
 const (
-	// blockSize is the number of partitions of similar size for which a sweep computes the cost bounds once.
-	blockSize = 128
+	// partitionsPerBlock is the number of partitions of similar size for which a sweep computes the cost bounds once.
+	partitionsPerBlock = 128
 	// epsilon is larger than the rounding error of a cost. A gain has to exceed it, so that rounding never causes a move.
 	epsilon = 1e-11
 )
 
 // rackBound is a lower bound for the cost of adding a replica to any broker of a rack, for a range of replica sizes.
 //
-// A broker's cost is a linear function of the size plus a square term. The bound treats the two parts separately. For the
-// linear part, it takes the lowest value of any broker at each end of the range, and draws a straight line between these two
-// points. No broker's linear function can be below that line. For the square term, it takes the smallest of any broker.
+// Adding a replica of x bytes to a broker raises the plan's cost by base + slope·x + square·x², where the three coefficients
+// are the broker's own (brokerCost). For base + slope·x, the bound takes the lowest value of any broker at each end of the
+// size range, and draws a straight line between these two points. No broker can be below that line. To the line, the bound
+// adds square·x² with the smallest square of any broker.
 type rackBound struct {
-	// atMinSize and atMaxSize are the ends of the line, and square is the smallest coefficient of a square term.
+	// atMinSize and atMaxSize are the ends of the line, and square is the smallest coefficient of x² among the rack's
+	// brokers.
 	atMinSize, atMaxSize, square float64
 	// lowest is a lower bound for all sizes in the range.
 	lowest float64
@@ -52,7 +54,7 @@ func (b *costBounds) reset(p *planner, minSize, maxSize int64) {
 	b.minSize = float64(minSize)
 	b.maxSize = float64(maxSize)
 	b.lowest = infinite
-	p.effortForTests += len(p.brokers)
+	p.candidatesEvaluated += len(p.brokers)
 	for r := range p.racks {
 		b.racks[r] = rackBound{infinite, infinite, infinite, infinite}
 		for i := p.racks[r].first; i < p.racks[r].end; i++ {
@@ -102,7 +104,7 @@ func (p *planner) sweep(price float64) int {
 	fixedFee := fixedFeeFactor / p.meanReplicas
 	p.updateMinCrowdingCosts()
 	bounds := p.newBounds()
-	for block := range slices.Chunk(p.movablePartitions, blockSize) {
+	for block := range slices.Chunk(p.movablePartitions, partitionsPerBlock) {
 		bounds.reset(p, block[len(block)-1].bytes, block[0].bytes)
 		for _, part := range block {
 			moves += p.improvePartition(part, price*float64(part.bytes)/p.meanBytes+fixedFee, &bounds)
@@ -114,7 +116,7 @@ func (p *planner) sweep(price float64) int {
 // improvePartition moves each replica of a partition whose move lowers the cost by more than the fee. It returns the number of
 // moves.
 func (p *planner) improvePartition(part *partition, fee float64, bounds *costBounds) (moved int) {
-	p.effortForTests += len(part.target)
+	p.candidatesEvaluated += len(part.target)
 	var costElsewhere float64
 	var inDistinctRacks, boundsAreCurrent bool
 	for i, from := range part.target {
@@ -135,7 +137,7 @@ func (p *planner) improvePartition(part *partition, fee float64, bounds *costBou
 		}
 		if to := p.betterBroker(part, i, gain, fee, bounds); to >= 0 {
 			p.moveReplica(part, i, to)
-			if p.brokers[from].isDestination {
+			if p.brokers[from].mayReceiveReplicas {
 				bounds.includeBroker(&p.brokerCosts[from])
 			}
 			boundsAreCurrent = false

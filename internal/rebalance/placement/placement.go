@@ -75,12 +75,13 @@ type Broker struct {
 	// Reassigned is the size in bytes of the broker's replicas that belong to partitions with a reassignment in progress. The
 	// plan does not change those partitions, but they take up disk space.
 	Reassigned int64
-	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of other
-	// programs or brokers. These bytes count toward the disk limit, but are ignored when the brokers are balanced.
+	// Other is the size in bytes of everything but replicas on the broker's disks: the metadata log, indexes, deleted files,
+	// and the data of other programs or brokers. These bytes count toward the disk limit, but are ignored when the brokers
+	// are balanced.
 	Other int64
-	// Sharing is the number of log directories, of all brokers, that share this broker's disk. It is zero if no other broker
-	// uses the disk. The directories split the free space below the disk limit equally: if 3 directories share 30 GB, each
-	// may grow by 10 GB. If the disk is above the limit, they split the bytes that have to leave in the same way.
+	// Sharing is a count: the number of log directories, of all brokers, that share this broker's disk. It is zero if no
+	// other broker uses the disk. The directories split the free space below the disk limit equally: if 3 directories share
+	// 30 GB, each may grow by 10 GB. If the disk is above the limit, they split the bytes that have to leave in the same way.
 	Sharing int `json:",omitempty"`
 	// LogDirs is set for a broker with several log directories. The broker's sizes are then the sums over them.
 	LogDirs []LogDir `json:",omitempty"`
@@ -104,9 +105,10 @@ type LogDir struct {
 	Path string
 	// Capacity is the size of its disk in bytes. If it is unknown, the directory gets no replicas.
 	Capacity int64
-	// Reassigned and Other mean the same as in Broker, for this directory alone.
+	// Reassigned and Other are sizes in bytes: of the replicas that are being reassigned, and of all data but replicas. See
+	// Broker.
 	Reassigned, Other int64
-	// Sharing is how many log directories are on its disk, as for a Broker.
+	// Sharing is the number of log directories that share this directory's disk. See Broker.
 	Sharing int `json:",omitempty"`
 	// Cordoned and Offline directories get no replicas.
 	Cordoned, Offline bool
@@ -300,7 +302,7 @@ func (p *planner) result() Plan {
 
 // isChanged reports whether the plan changes a partition's replicas, their order, or their log directories.
 func (p *planner) isChanged(part *partition) bool {
-	if !part.targetWritten {
+	if !part.everModifiedByPlanner {
 		return p.changedDirs(part) != nil
 	}
 	if len(part.target) != len(part.current.Replicas) {

@@ -43,24 +43,26 @@ type planner struct {
 	meanUsage float64
 	// desiredDeviation is the standard deviation of disk usage that counts as balanced.
 	desiredDeviation float64
-	// noRack is the index of the entry in racks that groups the brokers without a rack. It is -1 if all brokers have a rack,
-	// or if no broker has one. remainingRacks counts the other racks that still have a broker after the operation.
-	noRack         int32
-	remainingRacks int
+	// noRackIndex is the index of the entry in racks that groups the brokers without a rack. It is -1 if all brokers have a
+	// rack, or if no broker has one. racksAfterOperation counts the other racks that still have a broker after the operation.
+	noRackIndex         int32
+	racksAfterOperation int
 	// moves and leaderChanges count all changes so far, including those that were undone.
 	moves, leaderChanges int
 	// diskWeight and replicaWeight are the weights of uneven disk usage and of uneven replica counts in the cost.
 	diskWeight, replicaWeight float64
-	// crowdingCost is the cost of each replica that a broker holds beyond its limit for the replica's topic.
-	// costIncreasePerReplica is how much each replica on a broker raises the cost of adding the next replica, regardless of
-	// size.
-	crowdingCost, costIncreasePerReplica float64
-	// effortForTests counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
-	effortForTests int
+	// crowdingCost is the cost of each replica that a broker holds beyond its limit for the replica's topic. baseCostStep is
+	// how much each replica on a broker raises costCurve.base, the part of the next replica's cost that does not depend on
+	// its size.
+	crowdingCost, baseCostStep float64
+	// candidatesEvaluated counts the replicas and brokers that were considered. Only unit tests read it, to check how the
+	// planning effort grows.
+	candidatesEvaluated int
 	// hasJBOD reports that some broker has several log directories.
 	hasJBOD bool
-	// factorBlockers says for each partition why it cannot get the desired replication factor.
-	factorBlockers map[*partition]string
+	// replicationFactorProblems holds, for each affected partition, the reason why it cannot get the desired replication
+	// factor.
+	replicationFactorProblems map[*partition]string
 	// topicInScope reports whether a topic is in scope.
 	topicInScope func(topic string) bool
 }
@@ -79,8 +81,8 @@ type broker struct {
 	outOfScope bool
 	// ignoredInMeans reports that the broker is out of scope and empty, so it does not count for the means.
 	ignoredInMeans bool
-	// isDestination reports that the broker can get replicas in this operation.
-	isDestination bool
+	// mayReceiveReplicas reports that the broker can get replicas in this operation.
+	mayReceiveReplicas bool
 	// added reports that the operation asks for replicas to be moved to the broker, as AddBrokers does.
 	added bool
 	// needsFilling reports that the broker is added or nearly empty, and should get its share of each topic.
@@ -99,9 +101,9 @@ type broker struct {
 	leaders       int
 	// usagePerByte converts bytes to disk usage relative to the mean. It is 1 divided by the broker's share of bytes.
 	usagePerByte float64
-	// minRelativeReplicas and maxRelativeReplicas are the fewest and the most replicas that the broker should hold, as
+	// minShareToMeanRatio and maxShareToMeanRatio are the fewest and the most replicas that the broker should hold, as
 	// multiples of the mean. Both are 1, unless the broker's disk size or rack calls for fewer or more replicas.
-	minRelativeReplicas, maxRelativeReplicas float64
+	minShareToMeanRatio, maxShareToMeanRatio float64
 	// dirs are its log directories if it has several.
 	dirs []logDir
 }
@@ -109,7 +111,7 @@ type broker struct {
 // staysInCluster reports whether the broker is part of the cluster after the operation, and so counts for the means.
 func (b *broker) staysInCluster() bool { return !b.leaving && !b.unregistered && !b.ignoredInMeans }
 
-// diskUsage returns the fraction of the disks that is used, including data other than replicas.
+// diskUsage returns the fraction of the disks that is used, including b.Other, the bytes of data other than replicas.
 func (b *broker) diskUsage() float64 { return float64(b.bytes+b.Other) / float64(b.Capacity) }
 
 // unavailableReason explains why a broker cannot get replicas. It returns "" if the broker can get them.
@@ -138,9 +140,9 @@ func (b *broker) blocksReassignments() bool { return !b.leaving && (b.Cordoned |
 // rack groups the brokers with the same broker.rack. Those that can get replicas are planner.brokers[first:end].
 type rack struct {
 	first, end int32
-	// remainingBrokers counts the rack's brokers that stay in the cluster. outOfScopeBrokers counts how many of these brokers
-	// the scope excludes.
-	remainingBrokers, outOfScopeBrokers int
+	// brokersAfterOperation counts the rack's brokers that stay in the cluster. outOfScopeBrokers counts how many of these
+	// brokers the scope excludes.
+	brokersAfterOperation, outOfScopeBrokers int
 }
 
 // partition is the planner's state of one partition.
@@ -152,8 +154,9 @@ type partition struct {
 	excludedFromBalancing bool
 	// pinned reports that the assignment cannot change: the topic is out of scope, or a broker blocks reassignments.
 	pinned bool
-	// targetWritten reports that target was written to, so it may differ from the current assignment.
-	targetWritten bool
+	// everModifiedByPlanner reports that the planner has modified target at some point, so target may differ from the
+	// assignment in Kafka. It stays set if the modification is undone.
+	everModifiedByPlanner bool
 	// movedInRound reports that target differs from baseline.
 	movedInRound bool
 	// needsNewLeader reports that the preferred leader was moved or demoted, so replaceLeaders has to choose one.
@@ -189,7 +192,7 @@ func (part *partition) baselineDirs() []int32 {
 func (p *planner) recountTotals() {
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.bytes = b.Reassigned
+		b.bytes = b.Reassigned // Start with the bytes of the partitions that are already being reassigned.
 		b.replicas = 0
 		b.leaders = 0
 		for j := range b.dirs {
@@ -239,7 +242,7 @@ func (p *planner) moveReplica(part *partition, replica int, to int32) {
 	p.countLeader(part, 1)
 	part.needsNewLeader = part.needsNewLeader || replica == 0
 	p.moves++
-	part.targetWritten = true
+	part.everModifiedByPlanner = true
 	part.movedInRound = !slices.Equal(part.target, part.baseline)
 	source := &p.brokers[from]
 	destination := &p.brokers[to]

@@ -8,16 +8,16 @@ package placement
 // otherReplicasInRack returns how many other replicas of the partition are in rack r, not counting the given replica. Replicas on
 // brokers that are being emptied do not count either.
 //
-// The rack p.noRack groups the brokers without a rack. Such a broker could physically be in the rack of any other replica, so
-// the result for p.noRack is normally 1. It is 0 only if all other replicas are also on brokers without a rack, and none of
-// these brokers is being emptied.
+// The rack p.noRackIndex groups the brokers without a rack. Such a broker could physically be in the rack of any other
+// replica, so the result for p.noRackIndex is normally 1. It is 0 only if all other replicas are also on brokers without a
+// rack, and none of these brokers is being emptied.
 func (p *planner) otherReplicasInRack(part *partition, replica int, r int32) int {
 	n := 0
 	for i, b := range part.target {
 		holder := &p.brokerCosts[b]
 		switch {
 		case i == replica:
-		case r == p.noRack:
+		case r == p.noRackIndex:
 			if holder.leaving || holder.rack != r {
 				return 1
 			}
@@ -34,7 +34,7 @@ func (p *planner) distinctRacks(part *partition) (racks uint64, allDistinct bool
 	for _, b := range part.target {
 		holder := &p.brokerCosts[b]
 		bit := uint64(1) << holder.rack // This is zero from the 65th rack on.
-		if holder.leaving || holder.rack == p.noRack || bit == 0 || racks&bit != 0 {
+		if holder.leaving || holder.rack == p.noRackIndex || bit == 0 || racks&bit != 0 {
 			return 0, false
 		}
 		racks |= bit
@@ -51,8 +51,8 @@ func (p *planner) distinctRacks(part *partition) (racks uint64, allDistinct bool
 func (p *planner) fewestOthersInAnyRack(part *partition, replica int) int {
 	fewestOthers := len(part.target)
 	for r := range p.racks {
-		if n := p.otherReplicasInRack(part, replica, int32(r)); n < p.racks[r].remainingBrokers-p.outOfScopeBrokersInRack(part, replica, r) &&
-			int32(r) != p.noRack {
+		if n := p.otherReplicasInRack(part, replica, int32(r)); n < p.racks[r].brokersAfterOperation-p.outOfScopeBrokersInRack(part, replica, r) &&
+			int32(r) != p.noRackIndex {
 			fewestOthers = min(fewestOthers, n)
 		}
 	}
@@ -63,7 +63,7 @@ func (p *planner) fewestOthersInAnyRack(part *partition, replica int) int {
 func (p *planner) violatesRackAwareness(part *partition, replica int) bool {
 	r := p.brokers[part.target[replica]].rack
 	othersInOwnRack := p.otherReplicasInRack(part, replica, r)
-	return othersInOwnRack > 0 && r != p.noRack && othersInOwnRack > p.fewestOthersInAnyRack(part, replica)
+	return othersInOwnRack > 0 && r != p.noRackIndex && othersInOwnRack > p.fewestOthersInAnyRack(part, replica)
 }
 
 // rackAwareDestination returns the cheapest broker for a replica in the racks with the fewest replicas of the partition,

@@ -22,7 +22,8 @@ func (p *planner) replicaToRemove(part *partition) int {
 		}
 		if !b.unregistered {
 			priority.replicasInRack = p.replicasInRack(part, b.rack)
-			// The gain has two parts: more even brokers, and less crowding, which is the cost of spreading a topic unevenly.
+			// The gain has two parts. balanceGain says how much more even the brokers' disk usage and replica counts become.
+			// savedCrowdingCost says how much more evenly the replicas of this topic are spread over the brokers.
 			priority.gain = p.balanceGain(part, id) + p.savedCrowdingCost(part, id)
 		}
 		// On a tie, the later replica is removed, because the first is the preferred leader.
@@ -90,7 +91,7 @@ func (b *broker) healthRank(logMissing bool) int {
 // replicasInRack counts the replicas in a rack on brokers that are registered. If only some brokers have a rack, a broker
 // without one could share a rack with any replica, so for such brokers all replicas count.
 func (p *planner) replicasInRack(part *partition, r int32) int {
-	if r == p.noRack {
+	if r == p.noRackIndex {
 		return len(part.target)
 	}
 	n := 0

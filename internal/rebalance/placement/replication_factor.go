@@ -8,9 +8,9 @@ import (
 
 // changeReplicas adds or removes replicas until the topics in Operation.Factors have the requested replication factors. The
 // replicas that stay keep their order, so the preferred leader changes only if it is removed. A partition that cannot be
-// changed keeps its assignment, and the reason is recorded in p.factorBlockers.
+// changed keeps its assignment, and the reason is recorded in p.replicationFactorProblems.
 func (p *planner) changeReplicas() {
-	p.factorBlockers = map[*partition]string{}
+	p.replicationFactorProblems = map[*partition]string{}
 	// Removed replicas free disk space, so partitions that did not fit are tried again in another pass. maxSweeps is a
 	// safety limit for the number of passes.
 	for range maxSweeps {
@@ -25,13 +25,13 @@ func (p *planner) changeReplicas() {
 				// Undo the partial change. In this mode, part.baseline is the assignment in Kafka, with broker indexes
 				// instead of IDs.
 				p.setTarget(part, part.baseline, part.baselineDirs())
-				p.factorBlockers[part] = why
+				p.replicationFactorProblems[part] = why
 				continue
 			}
-			delete(p.factorBlockers, part)
+			delete(p.replicationFactorProblems, part)
 			changed = true
 		}
-		if !changed || len(p.factorBlockers) == 0 {
+		if !changed || len(p.replicationFactorProblems) == 0 {
 			return
 		}
 	}
@@ -152,7 +152,7 @@ func (p *planner) setTarget(part *partition, replicas, dirs []int32) {
 	copy(list, replicas)
 	copy(list[len(replicas):], dirs)
 	part.target = list[:len(replicas)]
-	part.targetWritten = true
+	part.everModifiedByPlanner = true
 	p.addToTotals(part, 1)
 	for _, b := range part.target {
 		p.updateCost(b)

@@ -150,9 +150,9 @@ func (b *broker) markOutOfScope() {
 	}
 }
 
-// omitEmptyOutOfScopeBrokers marks the brokers outside the scope that hold no replicas, so that they do not count in the
-// mean bytes, replicas and leaders per broker. It reports whether it marked a broker that was not marked before.
-func (p *planner) omitEmptyOutOfScopeBrokers() (found bool) {
+// omitEmptyOutOfScopeBrokersFromMeans marks the brokers outside the scope that hold no replicas, so that they do not count in
+// the mean bytes, replicas and leaders per broker. It reports whether it marked a broker that was not marked before.
+func (p *planner) omitEmptyOutOfScopeBrokersFromMeans() (found bool) {
 	if len(p.op.Scope.Brokers)+len(p.op.Scope.ExcludedBrokers) == 0 {
 		return false
 	}

@@ -37,7 +37,8 @@ func (p *planner) computeBrokerShares() {
 	brokerCount := max(1, remainingBrokers)
 	meanCapacity := max(1, capacity) / max(1, brokersWithCapacity)
 	// Imbalance is relative to meanBytes, so in a nearly empty cluster a few kilobytes would look like a large imbalance.
-	// meanBytes therefore has a minimum.
+	// meanBytes therefore has a minimum. DefaultDeviation, 4.2%, is the standard deviation of disk usage that counts as
+	// balanced by default. The minimum is the size of which ignoredBytes is 4.2%: about 24 MiB if 1 MiB is ignored.
 	ignoredBytes := min(negligibleBytes, negligibleDiskFraction*meanCapacity)
 	p.meanBytes = max(bytes/brokerCount, ignoredBytes/DefaultDeviation)
 	// Disk usage is measured in units of meanBytes. The mean usage is therefore 1, unless meanBytes was raised to its
@@ -48,7 +49,7 @@ func (p *planner) computeBrokerShares() {
 	p.meanLeaders = float64(len(p.partitions)) / max(1, leaderBrokers)
 	// Crowding is the cost of a broker holding too many replicas of one topic (crowding.go).
 	p.crowdingCost = baseCrowdingCost / p.meanReplicas
-	p.costIncreasePerReplica = 2 * p.replicaWeight / (p.meanReplicas * p.meanReplicas)
+	p.baseCostStep = 2 * p.replicaWeight / (p.meanReplicas * p.meanReplicas)
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		relativeCapacity := 1.0
@@ -58,14 +59,14 @@ func (p *planner) computeBrokerShares() {
 			relativeCapacity = float64(b.Capacity) / meanCapacity
 		}
 		minReplicas, maxReplicas := p.replicaRangeInRack(b.rack, partitionsByFactor)
-		// minRelativeReplicas and maxRelativeReplicas are the range of the broker's replica count, as multiples of the mean.
-		// A small disk, or a rack with many brokers, lowers minRelativeReplicas below 1. A large disk, or a rack with few
-		// brokers, raises maxRelativeReplicas.
-		b.minRelativeReplicas = min(1, relativeCapacity, maxReplicas/p.meanReplicas)
-		b.maxRelativeReplicas = max(1, relativeCapacity, minReplicas/p.meanReplicas)
+		// minShareToMeanRatio and maxShareToMeanRatio are the range of the broker's replica count, as multiples of the mean.
+		// A small disk, or a rack with many brokers, lowers minShareToMeanRatio below 1. A large disk, or a rack with few
+		// brokers, raises maxShareToMeanRatio.
+		b.minShareToMeanRatio = min(1, relativeCapacity, maxReplicas/p.meanReplicas)
+		b.maxShareToMeanRatio = max(1, relativeCapacity, minReplicas/p.meanReplicas)
 		// Partitions with a reassignment in progress are missing from the broker's replica count, but use its disk. Expect
 		// fewer replicas on the broker, in proportion to the space that those partitions take.
-		b.minRelativeReplicas *= max(0, 1-float64(b.Reassigned)*b.usagePerByte)
+		b.minShareToMeanRatio *= max(0, 1-float64(b.Reassigned)*b.usagePerByte)
 	}
 	p.setTopicLimits(brokerCount, max(1, leaderBrokers))
 }
@@ -74,10 +75,10 @@ func (p *planner) computeBrokerShares() {
 // with three racks and 100 partitions of replication factor 3, a rack gets exactly 100 replicas. If the rack has two brokers,
 // both results are 50.
 func (p *planner) replicaRangeInRack(r int32, partitionsByFactor map[int]float64) (minReplicas, maxReplicas float64) {
-	racks := max(1, p.remainingRacks)
-	brokers := max(1, p.racks[r].remainingBrokers)
+	racks := max(1, p.racksAfterOperation)
+	brokers := max(1, p.racks[r].brokersAfterOperation)
 	for factor, partitions := range partitionsByFactor {
-		if r == p.noRack {
+		if r == p.noRackIndex {
 			maxReplicas += partitions * float64(max(0, factor-racks))
 			continue
 		}

@@ -12,8 +12,9 @@ import (
 // It also includes crowding, a penalty for spreading a topic's replicas unevenly (crowding.go).
 
 const (
-	// topicLeaderSlack is how many partitions of a topic a broker may lead above the mean, rounded up. The partitions
-	// of a topic are usually about equally busy, so this limit spreads traffic without measuring it.
+	// topicLeaderSlack is how many extra partitions of a topic a broker may lead. With a mean of 2.5 per broker, which is
+	// rounded up to 3, a broker may lead 4. The partitions of a topic are usually about equally busy, so this limit spreads
+	// traffic without measuring it.
 	topicLeaderSlack = 1
 	// smallTopicPartitions is the number of partitions up to which counting a topic's leaders is faster than keeping a
 	// table of them.
@@ -100,6 +101,8 @@ func (p *planner) shareLeadersWithNewBrokers() {
 	}
 }
 
+// hasMoves reports whether a replica of the topic has moved in the current round. A round is one pass through all phases of
+// planning, and a plan can take several rounds.
 func (t *topic) hasMoves() bool {
 	return slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.movedInRound })
 }
@@ -207,7 +210,7 @@ func (c *handoverChains) successors(part *partition, depth int32) []int32 {
 	if !c.allowCopies || !c.op.balancesReplicas() && !part.movedInRound {
 		return out
 	}
-	c.effortForTests += len(c.brokers)
+	c.candidatesEvaluated += len(c.brokers)
 	for b := range int32(len(c.brokers)) {
 		if c.depth[b] == depth && c.mayLead(part, b) && c.replicaToReplace(part, b) >= 0 {
 			out = append(out, b)
@@ -275,7 +278,7 @@ func (c *handoverChains) bestSuccessor(part *partition, brokers []int32) int32 {
 // replicaToReplace returns the position of the replica that is best moved to the given broker, or -1 if the operation, the
 // racks or the disk limit allow none. It prefers a replica that the plan copies anyway, and then the best gain in balance.
 func (p *planner) replicaToReplace(part *partition, to int32) int {
-	if b := &p.brokers[to]; !b.isDestination && (b.leaving || !p.isCurrentReplica(part, to)) || !p.canTakeReplica(part, to) {
+	if b := &p.brokers[to]; !b.mayReceiveReplicas && (b.leaving || !p.isCurrentReplica(part, to)) || !p.canTakeReplica(part, to) {
 		return -1
 	}
 	best := -1

@@ -17,12 +17,15 @@ const (
 	// desiredCountDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
 	// mean. A deviation of up to countTolerance times as much does not justify a plan.
 	desiredCountDeviation, countTolerance = 0.05, 3
-	// These factors say how much of the cluster's data may be copied for an improvement of one percentage point:
+	// The copy allowances are exchange rates between balance and copying. Each is the percentage of the cluster's data that
+	// may be copied for an improvement of one percentage point:
 	//
-	//   - trafficWorth: 2% for lowering the busiest broker's traffic.
-	//   - diskWorth: 3% for lowering the deviation of disk usage.
-	//   - countWorth: 0.5% for lowering the deviation of the replica or leader counts.
-	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
+	//   - copyAllowanceForTraffic: copying 2% of the data is acceptable to lower the busiest broker's traffic from 110% to
+	//     109% of its limit.
+	//   - copyAllowanceForDisks: 3% of the data for each point by which the deviation of disk usage falls.
+	//   - copyAllowanceForCounts: 0.5% of the data for each point by which the deviation of the replica or leader counts
+	//     falls.
+	copyAllowanceForTraffic, copyAllowanceForDisks, copyAllowanceForCounts = 2, 3, 0.5
 )
 
 // assessment is how far a placement is from the aims. Each ratio is the actual value divided by the most that the aim allows,
@@ -49,7 +52,7 @@ func (s *trafficSearch) assess() assessment {
 	if a.hasReplicaSkew {
 		a.replicaRatio++
 	}
-	a.missedAimsPenalty = diskWorth*s.desiredDeviation*(a.diskRatio-1) + countWorth*desiredCountDeviation*(a.replicaRatio+a.leaderRatio-2)
+	a.missedAimsPenalty = copyAllowanceForDisks*s.desiredDeviation*(a.diskRatio-1) + copyAllowanceForCounts*desiredCountDeviation*(a.replicaRatio+a.leaderRatio-2)
 	for k := range a.trafficRatios {
 		a.trafficRatios[k] = make([]float64, len(s.brokerLoads))
 		for b := range s.brokerLoads {
@@ -59,7 +62,7 @@ func (s *trafficSearch) assess() assessment {
 		// The busiest broker weighs most, but all brokers count, so one that cannot be relieved does not hide the others.
 		for i, ratio := range a.trafficRatios[k] {
 			rank := float64(len(s.brokerLoads) - i)
-			a.missedAimsPenalty += trafficWorth * (ratio - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
+			a.missedAimsPenalty += copyAllowanceForTraffic * (ratio - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
 		}
 	}
 	return a
@@ -87,7 +90,7 @@ func (s *trafficSearch) replicaImbalance() float64 {
 		// A broker's ideal count is a range, because its disk size or rack can call for fewer or more replicas than the
 		// mean.
 		held := float64(b.replicas)
-		return max(0, b.minRelativeReplicas*s.meanReplicas-held, held-b.maxRelativeReplicas*s.meanReplicas), b.unavailableReason() == ""
+		return max(0, b.minShareToMeanRatio*s.meanReplicas-held, held-b.maxShareToMeanRatio*s.meanReplicas), b.unavailableReason() == ""
 	})
 }
 

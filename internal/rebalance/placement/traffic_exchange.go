@@ -9,9 +9,9 @@ import "slices"
 // An exchange solves that. It moves the busy partition although that raises the cost, and then looks for better leaders and
 // brokers for the other busy partitions of both brokers. The exchange is rolled back unless the total cost has fallen.
 const (
-	// maxExchangeCandidates is how many of a broker's busiest partitions take part in exchanges. maxExchangeAttempts is how many
-	// of these partitions an overloaded broker tries to give away.
-	maxExchangeCandidates, maxExchangeAttempts = 24, 4
+	// exchangeCandidatesPerBroker is how many of a broker's busiest partitions take part in exchanges. maxExchangeAttempts is
+	// how many of these partitions an overloaded broker tries to give away.
+	exchangeCandidatesPerBroker, maxExchangeAttempts = 24, 4
 	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps. It is
 	// twice the margin that the search tries to keep between a broker's traffic and its limit.
 	minExchangeTraffic = 2 * trafficLimitMargin
@@ -43,7 +43,7 @@ func (s *trafficSearch) findBusiestPartitions() {
 	}
 	for _, part := range s.busyPartitions {
 		for _, b := range part.target {
-			if l := &s.brokerLoads[b]; len(l.busiestPartitions) < maxExchangeCandidates {
+			if l := &s.brokerLoads[b]; len(l.busiestPartitions) < exchangeCandidatesPerBroker {
 				l.busiestPartitions = append(l.busiestPartitions, part)
 			}
 		}
@@ -112,7 +112,9 @@ type undoLog struct {
 	// costChange is the sum of all changes so far.
 	costChange float64
 	// Each change appends the changed partition to partitions. It also appends the partition's target and baseline slices, as
-	// they were before the change, to assignments.
+	// they were before the change, to assignments. target is the assignment as planned so far, and baseline is the assignment
+	// from before the latest moves. A leader change reorders both slices, to keep their positions aligned, so a rollback has
+	// to restore both.
 	partitions  []*partitionLoad
 	assignments []int32
 }

@@ -108,7 +108,7 @@ func (s *trafficSearch) setTrafficLimits() {
 	for b := range s.brokerLoads {
 		s.brokerLoads[b].trafficOutsidePlan = relativeToMean(s.brokers[b].Unplanned.asRates())
 	}
-	commonLimit := s.markHotAndLimitOtherBrokers(relativeToMean(sum))
+	commonLimit := s.markHotAndComputeLimitForOthers(relativeToMean(sum))
 	maxTraffic := s.maxPossibleTraffic()
 	for k := range commonLimit {
 		commonLimit[k] = max(TargetMaxTrafficRatio, commonLimit[k], (1+unavoidableSlack)*lowestPossiblePeak(maxTraffic, k, sum[k]/mean[k]))
@@ -126,13 +126,13 @@ func (s *trafficSearch) setTrafficLimits() {
 	}
 }
 
-// markHotAndLimitOtherBrokers marks the hot partitions. It assumes that each hot partition gets a leader that leads nothing
-// else, and returns the limit for the other brokers, which share the remaining traffic. The caller passes the cluster's total
-// traffic as remainingTraffic.
+// markHotAndComputeLimitForOthers marks the hot partitions. It assumes that each hot partition gets a leader that leads
+// nothing else, and returns the limit for the other brokers, which share the remaining traffic. The caller passes the
+// cluster's total traffic as remainingTraffic.
 //
 // This limit can exceed TargetMaxTrafficRatio. For example, a partition with many consumers uses up its leader's outgoing traffic. That
 // broker can lead nothing else, so the other brokers have to take more than the mean of the producer traffic.
-func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (limit rates) {
+func (s *trafficSearch) markHotAndComputeLimitForOthers(remainingTraffic rates) (limit rates) {
 	var hottest rates
 	// The total traffic, as a multiple of the mean, equals the number of brokers.
 	brokers := max(remainingTraffic[leaderBytesIn], remainingTraffic[bytesOut])
@@ -147,6 +147,9 @@ func (s *trafficSearch) markHotAndLimitOtherBrokers(remainingTraffic rates) (lim
 	}
 	for k := leaderBytesIn; k <= bytesOut; k++ {
 		mean := remainingTraffic[k] / max(1, brokers)
+		// mean is the traffic per broker that the other brokers cannot avoid. Their limit is TargetMaxTrafficRatio times that
+		// mean, capped at the traffic of the hottest partition. The limit always stays at least 1%, half the usual slack,
+		// above the mean, because traffic cannot be spread perfectly evenly.
 		limit[k] = max((1+unavoidableSlack/2)*mean, min(TargetMaxTrafficRatio*mean, hottest[k]))
 	}
 	return limit
@@ -169,9 +172,9 @@ func (s *trafficSearch) maxPossibleTraffic() []rates {
 	for i := range maxTraffic {
 		maxTraffic[i].add(&s.brokerLoads[i].trafficOutsidePlan, 1)
 		switch b := &s.brokers[i]; {
-		case b.isDestination && b.acceptsLeaders():
+		case b.mayReceiveReplicas && b.acceptsLeaders():
 			maxTraffic[i] = rates{infinite, infinite, infinite}
-		case b.isDestination:
+		case b.mayReceiveReplicas:
 			maxTraffic[i][bytesIn] = infinite
 		}
 	}
@@ -185,11 +188,13 @@ func (s *trafficSearch) maxPossibleTraffic() []rates {
 func (s *trafficSearch) capIncomingTrafficByRack(maxTraffic []rates) {
 	maxPerRack := 0.0
 	for i := range s.partitionLoads {
-		maxPerRack += s.partitionLoads[i].rates[bytesIn] * float64(max(1, len(s.partitionLoads[i].target)-s.remainingRacks+1))
+		maxPerRack += s.partitionLoads[i].rates[bytesIn] * float64(max(1, len(s.partitionLoads[i].target)-s.racksAfterOperation+1))
 	}
 	for _, r := range s.racks {
-		for b := r.first; b < r.end && int(r.end-r.first) == r.remainingBrokers; b++ {
-			maxTraffic[b][bytesIn] = maxPerRack/float64(r.remainingBrokers) + s.brokerLoads[b].trafficOutsidePlan[bytesIn]
+		// The brokers from r.first to r.end may receive replicas. The cap applies only if they are all the brokers that the
+		// rack has after the operation.
+		for b := r.first; b < r.end && int(r.end-r.first) == r.brokersAfterOperation; b++ {
+			maxTraffic[b][bytesIn] = maxPerRack/float64(r.brokersAfterOperation) + s.brokerLoads[b].trafficOutsidePlan[bytesIn]
 		}
 	}
 }
@@ -226,14 +231,14 @@ func (s *trafficSearch) unavoidableTraffic() []rates {
 				minTraffic[b][bytesIn] += part.rates[bytesIn]
 			}
 		}
-		if len(part.target) >= s.remainingRacks {
+		if len(part.target) >= s.racksAfterOperation {
 			minPerRack += part.rates[bytesIn]
 		}
 	}
 	for b := range minTraffic {
 		minTraffic[b].add(&s.brokerLoads[b].trafficOutsidePlan, 1)
-		if r := s.brokers[b].rack; r != s.noRack {
-			minTraffic[b][bytesIn] = max(minTraffic[b][bytesIn], minPerRack/float64(max(1, s.racks[r].remainingBrokers)))
+		if r := s.brokers[b].rack; r != s.noRackIndex {
+			minTraffic[b][bytesIn] = max(minTraffic[b][bytesIn], minPerRack/float64(max(1, s.racks[r].brokersAfterOperation)))
 		}
 	}
 	return minTraffic

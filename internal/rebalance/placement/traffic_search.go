@@ -81,8 +81,9 @@ func (p *planner) balanceTraffic() {
 		if !moved && !alreadyChanged && !improved {
 			return
 		}
-		// If the round has emptied a broker that may get no replicas, the other brokers' shares grow.
-		if p.omitEmptyOutOfScopeBrokers() {
+		// Operation.Scope can forbid a broker to receive replicas. Once such an out-of-scope broker is empty, it stops
+		// counting in the means per broker, so the other brokers are expected to hold more.
+		if p.omitEmptyOutOfScopeBrokersFromMeans() {
 			p.computeBrokerShares()
 			p.recountTotals()
 		}
@@ -117,8 +118,9 @@ func (p *planner) newSearch() *trafficSearch {
 	}
 	s.setTrafficLimits()
 	s.recountTraffic()
-	// leaderTraffic adds two rates, each of which is 1/meanLeaders for the mean partition. A partition counts as busy above
-	// an eighth of that sum.
+	// Rates are multiples of the mean broker's traffic, and the mean broker leads meanLeaders partitions. The mean partition
+	// therefore has 1/meanLeaders in and 1/meanLeaders out, so its leaderTraffic is 2/meanLeaders. A partition counts as busy
+	// above an eighth of that, which is 0.25/meanLeaders.
 	minBusyTraffic := 0.25 / p.meanLeaders
 	for i := range s.partitionLoads {
 		if part := &s.partitionLoads[i]; part.mayChange && part.leaderTraffic() > minBusyTraffic {
@@ -126,7 +128,10 @@ func (p *planner) newSearch() *trafficSearch {
 		}
 	}
 	slices.SortStableFunc(s.busyPartitions, func(a, b *partitionLoad) int { return cmp.Compare(b.leaderTraffic(), a.leaderTraffic()) })
-	s.busyPartitions = s.busyPartitions[:min(len(s.busyPartitions), maxExchangeCandidates*len(s.brokerLoads)/2)]
+	// Keep only the busiest partitions. Each broker picks up to exchangeCandidatesPerBroker partitions for its exchanges from
+	// this list, which is limited to half that number per broker. A partition can be a candidate on every broker that holds a
+	// replica of it.
+	s.busyPartitions = s.busyPartitions[:min(len(s.busyPartitions), exchangeCandidatesPerBroker*len(s.brokerLoads)/2)]
 	return s
 }
 
@@ -275,7 +280,7 @@ func (s *trafficSearch) setWeights(diskWeight, replicaWeight, leaderWeight float
 	s.diskWeight = diskWeight
 	s.replicaWeight = replicaWeight
 	s.leaderWeight = leaderWeight
-	s.costIncreasePerReplica = 2 * replicaWeight / (s.meanReplicas * s.meanReplicas)
+	s.baseCostStep = 2 * replicaWeight / (s.meanReplicas * s.meanReplicas)
 	s.leaderCostStep = 2 * leaderWeight / (s.meanLeaders * s.meanLeaders)
 	for b := range s.brokers {
 		s.updateCost(int32(b))

@@ -132,7 +132,9 @@ func (s *trafficSearch) sweep(allowCopies bool) {
 		s.chooseLeader(part)
 	}
 	s.updateMinCrowdingCosts()
-	for block := range slices.Chunk(s.partitionLoads, blockSize) {
+	// The partitions are sorted by descending size, so each block holds partitions of similar size, with the largest first.
+	// The lower bounds for the cost of a move are computed once per block, for the block's range of sizes.
+	for block := range slices.Chunk(s.partitionLoads, partitionsPerBlock) {
 		s.resetCostBounds(block[len(block)-1].bytes, block[0].bytes)
 		for i := range block {
 			if block[i].mayChange {
@@ -164,7 +166,7 @@ func (s *trafficSearch) resetCostBounds(minSize, maxSize int64) {
 	s.bounds.reset(s.planner, minSize, maxSize)
 	s.fewestLeaders = len(s.partitionLoads)
 	for i := range s.brokers {
-		if b := &s.brokers[i]; b.isDestination && b.acceptsLeaders() {
+		if b := &s.brokers[i]; b.mayReceiveReplicas && b.acceptsLeaders() {
 			s.fewestLeaders = min(s.fewestLeaders, b.leaders)
 		}
 	}
@@ -176,7 +178,7 @@ type leaderCosts struct{ leader, runnerUp float64 }
 
 // chooseLeader makes the cheapest replica the preferred leader.
 func (s *trafficSearch) chooseLeader(part *partitionLoad) leaderCosts {
-	s.effortForTests += len(part.target)
+	s.candidatesEvaluated += len(part.target)
 	costBefore := s.leaderCost(part, part.target[0]) + s.leaderSkewCost(part, part.target[0])
 	best := 0
 	costs := leaderCosts{costBefore, forbiddenCost}
@@ -230,7 +232,9 @@ func (s *trafficSearch) findBestMove(part *partitionLoad, replica int, costs lea
 	fee := float64(part.bytes)/s.meanBytes + s.feePerCopy
 	l := &s.brokerLoads[from]
 	in := part.rates[bytesIn]
-	const costToBeat = 0 // It affects only the second result, a shortcut that this search does not use.
+	// removalGain returns the gain, and whether the gain exceeds costToBeat. Only the gain is needed here, so any value will
+	// do.
+	const costToBeat = 0
 	gain, _ := s.removalGain(part.partition, from, fee, costToBeat)
 	removed := removal{replica, gain + l.costOfAdding(bytesIn, l.traffic[bytesIn]-in, in) + costs.leader, costs.leader}
 	if replica == 0 {
@@ -247,7 +251,7 @@ func (s *trafficSearch) applyMove(part *partitionLoad, move candidateMove) {
 	s.countTraffic(part, -1)
 	s.moveReplica(part.partition, move.replica, move.to)
 	s.countTraffic(part, 1)
-	if s.brokers[from].isDestination {
+	if s.brokers[from].mayReceiveReplicas {
 		// The old broker has become cheaper, so the lower bound for the cost in its rack may have to fall.
 		s.bounds.includeBroker(&s.brokerCosts[from])
 	}
@@ -275,7 +279,7 @@ func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, b
 			s.otherReplicasInRack(part.partition, removed.replica, int32(r)) > othersInOwnRack {
 			continue
 		}
-		s.effortForTests += int(rack.end - rack.first)
+		s.candidatesEvaluated += int(rack.end - rack.first)
 		for to := rack.first; to < rack.end; to++ {
 			if cost := s.brokerCosts[to].forSize(bytes); cost+minOtherCosts < best.costChange {
 				s.tryBroker(part, removed, to, cost, best)
