@@ -84,6 +84,10 @@ func (d *diskUsage) dirPaths(p *PartitionSnapshot) []string {
 }
 
 // plannerBrokers converts the brokers of a snapshot to the planner's input.
+//
+// A partition is unplannable if the plan cannot change it, for example because it is already being reassigned. Such partitions
+// still load a broker: the field Reassigned gets their size in bytes, and the field Unplanned gets their traffic. The field
+// Why gets the text that says why the broker takes no new replicas, and Remedy gets the advice for the user.
 func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []placement.Broker {
 	unplannableBytes, unplannableTraffic := loadOfUnplannablePartitions(s, disks, op)
 	out := make([]placement.Broker, len(s.Brokers))
@@ -104,9 +108,9 @@ func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []pla
 		}
 		brokerDisk := diskID{b.ID, wholeBroker}
 		out[i].Capacity = total
-		out[i].Reassigned = unplannableBytes[brokerDisk]           // bytes of replicas that the planner cannot move
+		out[i].Reassigned = unplannableBytes[brokerDisk]           // bytes of the replicas of unplannable partitions
 		out[i].Other = max(0, used-disks.replicaBytes[brokerDisk]) // used bytes that belong to no replica of this broker
-		out[i].Sharing = disks.sharedDirCounts[brokerDisk]         // number of log directories on a shared disk, or zero
+		out[i].Sharing = disks.sharedDirCounts[brokerDisk]         // how many log directories share its disk; zero if not shared
 		for j, d := range disks.dirs[b.ID] {
 			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
 			if at := (diskID{b.ID, j}); !d.Offline {

@@ -65,16 +65,16 @@ type countedPartition struct {
 
 // leaderCounts says how the partitions in the scope of a promotion are divided among their leaders.
 type leaderCounts struct {
-	partitions []countedPartition
-	byBroker   map[int32]int
-	evenShare  int
-	mayLead    map[int32]bool
+	partitions          []countedPartition
+	leaderCountByBroker map[int32]int
+	evenShare           int
+	mayLead             map[int32]bool
 }
 
 // countLeaders counts the leaders as they will be after the planned assignments, which are sorted like the partitions.
 func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string) bool,
 	planned []placement.Assignment) *leaderCounts {
-	c := &leaderCounts{byBroker: map[int32]int{}, mayLead: eligibleLeaders(s, op)}
+	c := &leaderCounts{leaderCountByBroker: map[int32]int{}, mayLead: eligibleLeaders(s, op)}
 	assignable := map[int32]bool{}
 	demoted := map[int32]bool{}
 	for i := range s.Brokers {
@@ -106,7 +106,7 @@ func countLeaders(s *Snapshot, op placement.Operation, includesTopic func(string
 			p.plannedLeader = p.Leader
 			p.obstacle = reassignmentInFlight
 		}
-		c.byBroker[p.plannedLeader]++
+		c.leaderCountByBroker[p.plannedLeader]++
 		c.partitions = append(c.partitions, p)
 	}
 	c.evenShare = len(c.partitions) / max(1, len(sharingBrokers))
@@ -121,7 +121,7 @@ func (c *leaderCounts) couldTakeOver(p *countedPartition, id int32) bool {
 
 func (c *leaderCounts) shareOf(id int32) LeaderShare {
 	return LeaderShare{
-		Current:            c.byBroker[id],
+		Current:            c.leaderCountByBroker[id],
 		Achievable:         c.achievableLeaderCount(id, noObstacle),
 		AfterReassignments: c.achievableLeaderCount(id, reassignmentInFlight),
 		WithoutCordons:     c.achievableLeaderCount(id, replicaOnCordonedBroker),
@@ -140,14 +140,14 @@ func (c *leaderCounts) achievableLeaderCount(id int32, ignoredObstacle reorderOb
 			candidatesByLeader[p.plannedLeader]++
 		}
 	}
-	for share := c.evenShare; share > c.byBroker[id]; share-- {
+	for share := c.evenShare; share > c.leaderCountByBroker[id]; share-- {
 		transferable := 0
 		for other, n := range candidatesByLeader {
-			transferable += min(n, max(0, c.byBroker[other]-share))
+			transferable += min(n, max(0, c.leaderCountByBroker[other]-share))
 		}
-		if c.byBroker[id]+transferable >= share {
+		if c.leaderCountByBroker[id]+transferable >= share {
 			return share
 		}
 	}
-	return c.byBroker[id]
+	return c.leaderCountByBroker[id]
 }

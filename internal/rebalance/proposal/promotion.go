@@ -69,18 +69,21 @@ func completePromotion(s *Snapshot, op placement.Operation, includesTopic func(s
 
 // giveLeadersTo makes a broker the leader of more partitions, up to the even share, and reports whether it got any.
 //
-// It makes three passes. A donor, the broker that gives up a partition, must still lead donorMinimum partitions afterward:
-// first more than the even share, then the even share, and then any number. In no pass does a donor end up with fewer
-// leaders than the promoted broker.
+// A donor is a broker that gives up the leadership of a partition. There are three passes, which ask more and more of the donors:
+//   - In the first pass, a donor keeps more than the even share.
+//   - In the second pass, a donor keeps at least the even share.
+//   - In the third pass, a donor may fall below the even share.
+//
+// In every pass, a donor keeps at least as many leaders as the promoted broker has.
 func (pr *promotion) giveLeadersTo(id int32) (changed bool) {
-	if pr.byBroker[id] >= pr.evenShare {
+	if pr.leaderCountByBroker[id] >= pr.evenShare {
 		return false
 	}
 	candidates := pr.takeoverCandidates(id)
 	for _, donorMinimum := range []int{pr.evenShare + 1, pr.evenShare, 0} {
 		for _, p := range candidates {
-			leaderCount := pr.byBroker[id]
-			if leaderCount < pr.evenShare && pr.byBroker[p.plannedLeader] > max(donorMinimum, leaderCount+1) &&
+			leaderCount := pr.leaderCountByBroker[id]
+			if leaderCount < pr.evenShare && pr.leaderCountByBroker[p.plannedLeader] > max(donorMinimum, leaderCount+1) &&
 				pr.canTakeTraffic(p, id, donorMinimum == 0) {
 				pr.setLeader(p, id)
 				changed = true
@@ -137,7 +140,7 @@ func (pr *promotion) canTakeTraffic(p *countedPartition, id int32, lastResort bo
 	if pr.relativeTraffic(p) <= idleTrafficRatio || ratioToMean(after, pr.meanTraffic) <= placement.TargetMaxTrafficRatio {
 		return true
 	}
-	leadsTooFewPartitions := pr.byBroker[id] < minLeaders(pr.evenShare)
+	leadsTooFewPartitions := pr.leaderCountByBroker[id] < minLeaders(pr.evenShare)
 	return lastResort && leadsTooFewPartitions && !pr.reachesTrafficRatio(id, plannedTrafficRatio)
 }
 
@@ -159,8 +162,8 @@ func (pr *promotion) setLeader(p *countedPartition, id int32) {
 	}
 	pr.loads.apply(&Step{From: p.Replicas, To: target}, &before)
 	pr.targets[p.PartitionSnapshot] = target
-	pr.byBroker[p.plannedLeader]--
-	pr.byBroker[id]++
+	pr.leaderCountByBroker[p.plannedLeader]--
+	pr.leaderCountByBroker[id]++
 	p.plannedLeader = id
 }
 

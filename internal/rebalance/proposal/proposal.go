@@ -142,8 +142,8 @@ func (p *Proposal) removes(broker int32) bool {
 	return p.Operation.Mode == placement.RemoveBrokers && slices.Contains(p.Operation.Brokers, broker)
 }
 
-// Make plans an operation on an observed cluster. It is pure: the same input yields
-// the same proposal. It fails only where the input contradicts itself.
+// Make plans an operation on an observed cluster. It is pure: the same input yields the same proposal. It fails only if the
+// input contradicts itself.
 func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	includesTopic, err := op.Scope.TopicFilter()
 	if err != nil {
@@ -220,8 +220,8 @@ func buildSteps(s *Snapshot, op placement.Operation, includesTopic func(string) 
 	return out
 }
 
-// throttlesToRestore returns the replication throttles to restore after the rebalance. These are the current throttles,
-// except that the rates of added brokers are cleared, so that they are removed instead of restored.
+// throttlesToRestore returns the replication throttles to restore after the rebalance. These are the current throttles, with
+// one exception: an added broker gets empty throttle rates, so that the end of the rebalance deletes its rate configs.
 //
 // A rate on an added broker is a leftover of an earlier broker with the same ID. Kafka keeps the configs of removed
 // brokers, and a broker that is stopped as soon as it is empty still has the throttle of its own removal.

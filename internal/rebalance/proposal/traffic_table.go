@@ -68,7 +68,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 func (p *Proposal) hasNegligibleTraffic() bool {
 	in := trafficKinds[1]
 	out := trafficKinds[2]
-	return p.spreadOf(in, true).mean+p.spreadOf(out, true).mean < placement.NegligibleTraffic
+	return p.spreadOf(in, true /* afterPlan */).mean+p.spreadOf(out, true /* afterPlan */).mean < placement.NegligibleTraffic
 }
 
 // Period says when the traffic was measured, as in "measured for 2m until 2026-05-04T03:02:01Z".
@@ -110,7 +110,7 @@ func (p *Proposal) unevenTrafficWarning() string {
 	var worst trafficSpread
 	var kind trafficKind
 	for _, k := range trafficKinds {
-		if s := p.spreadOf(k, true); s.peakToMean() > worst.peakToMean() {
+		if s := p.spreadOf(k, true /* afterPlan */); s.peakToMean() > worst.peakToMean() {
 			worst = s
 			kind = k
 		}

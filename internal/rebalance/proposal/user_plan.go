@@ -56,8 +56,8 @@ const (
 	proposedHeading = "Proposed partition reassignment configuration"
 )
 
-// planRules says which keys a plan file must have, and where it may have null. Null is also allowed below a top-level key
-// that is not one of the known keys.
+// planRules says which keys a plan file must have, and where it may have null. Sluice ignores the value of a top-level key
+// that knownTopLevelKeys does not list, so such a value may contain null anywhere.
 var planRules = &jsonRules{
 	required: map[string][]string{
 		".partitions[]": {"topic", "partition", "replicas"},

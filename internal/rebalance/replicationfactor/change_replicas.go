@@ -15,7 +15,8 @@ import (
 // changes that are possible. It does not change any replicas itself; Engine.Turn does that, one iteration per call.
 //
 // A topic that already has its factor, or is already being changed to it, needs no planning, so the brokers' disks are not
-// read for it. The result has an entry for every topic. The error is set only if the call failed for all topics.
+// read for it. The result has an entry (Started) for every topic, with either the ID of its change or the error that prevented
+// the change. The error is set only if the call failed for all topics.
 func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
 	topics, err := e.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
 	if err != nil {
@@ -40,14 +41,16 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	}
 	for name := range c.topics {
 		if _, failed := c.results[name]; !failed {
-			c.results[name] = c.topicResult(name, e.backendOr(apiv1.EngineBuiltin))
+			// The ID of a change names the backend that executes it: Cruise Control, or by default Sluice itself
+			// (EngineBuiltin).
+			c.results[name] = c.topicResult(name, e.selectedBackendOr(apiv1.EngineBuiltin))
 		}
 	}
 	return c.results, nil
 }
 
-// addTopic adds a topic to a call of ChangeReplicas, and marks its partitions for planning. It does not mark them if the topic
-// could not be read, or if the same change is already in progress or has just failed.
+// addTopic adds a topic to a call of ChangeReplicas, and marks its partitions for planning. If the topic could not be read, or
+// if the same change is already in progress or has just failed, the partitions are not marked.
 func (e *Engine) addTopic(c *changeReplicasCall, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
@@ -70,7 +73,7 @@ func (e *Engine) acceptRequests(ctx context.Context, c *changeReplicasCall) erro
 	if err != nil {
 		return err
 	}
-	if e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
+	if e.selectBackend(input.ClusterID, input.settings) { // true if the backend is Cruise Control
 		e.enqueueForCruiseControl(c, input)
 		return nil
 	}

@@ -17,7 +17,8 @@ import (
 
 // This file plans the increases of replication factors that Sluice executes itself. All topics that need more replicas are
 // combined into one plan, with one step for each partition. When more topics are requested, a new plan replaces the running
-// plan, e.runningPlan. A request is the desired replication factor of one topic.
+// plan, e.runningPlan. A request is the desired replication factor of one topic. It can have two parts: adding replicas to
+// some partitions, which this file plans, and removing replicas from other partitions.
 
 // maxStoredPlanBytes is the size limit for a stored plan. The operator stores the plan in a ConfigMap, which can hold 1 MiB.
 const maxStoredPlanBytes = 900 << 10
@@ -27,8 +28,8 @@ const maxStoredPlanBytes = 900 << 10
 // metadata, and a new step might copy the replica to another broker.
 func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 	input, err := e.readPlanInput(ctx, e.kafka)
-	// If the cluster has switched to Cruise Control, Sluice needs no plan of its own.
-	if err != nil || e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
+	// selectBackend returns true if the cluster has switched to Cruise Control. Sluice then needs no plan of its own.
+	if err != nil || e.selectBackend(input.ClusterID, input.settings) {
 		return err
 	}
 	snapshot := input.Snapshot
@@ -72,12 +73,12 @@ func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 	if len(result.steps) == 0 {
 		return ctx.Err()
 	}
-	check, err := e.readClusterAgain(ctx, snapshot)
+	rereadCluster, err := e.readClusterAgain(ctx, snapshot)
 	if err != nil {
 		return err
 	}
 	result.steps = slices.DeleteFunc(result.steps, func(s proposal.Step) bool {
-		why := check.whyStale(&s)
+		why := rereadCluster.whyStale(&s)
 		if why != "" {
 			result.leftOut = append(result.leftOut, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
 		}
@@ -133,8 +134,11 @@ func (e *Engine) markPlannedRequests(p *proposal.Proposal, result factorsPlan) {
 			r.isPlanned = true
 			r.leftOutReason = describeReasons(leftOutReasons[topic])
 		case result.topicErrors[topic] != nil:
+			// The topic could not be planned, so the whole request ends with that error.
 			r.end(result.topicErrors[topic].Error(), e.opts.Clock.Now())
 		default:
+			// No replica needs to be or can be added. If the request still has replicas to remove, it stays open for that
+			// part. Otherwise it ends.
 			r.endAddingReplicas(describeReasons(leftOutReasons[topic]), e.opts.Clock.Now())
 		}
 	}

@@ -18,8 +18,9 @@ import (
 
 // This file has Engine.Turn, which the owner of the Engine calls repeatedly to take the changes of replication factors a
 // little further. A request is the desired replication factor of one topic, and is open until it has ended or expired. Many
-// requests are executed together as a batch, by one of two backends: Sluice itself (the builtin engine) or Cruise Control. The
-// Engine works only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
+// requests are executed together as a batch, by one of two backends: Sluice itself (the builtin backend) or Cruise Control.
+// e.batchRunner calls the backend, limits how long stopping a batch may take, and counts failed attempts. The Engine works
+// only while it holds the cluster's lock for moving replicas, which it shares with the rebalances of this process.
 
 const (
 	// replanInterval is how long new requests wait before the running plan is replaced to include them. Each new plan gets
@@ -57,7 +58,7 @@ func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	e.stopTimedOut = false
 	nextDelay, err := e.advance(ctx, clusterID, stop)
 	if e.isIdle() {
-		e.moveRun.EndPlan()
+		e.batchRunner.EndPlan() // The batch has ended, so the runner forgets it.
 	}
 	e.unlockIfDone(clusterID)
 	if err != nil {
@@ -78,7 +79,7 @@ func (e *Engine) reportStalled() {
 
 func (e *Engine) isIdle() bool { return e.runningPlan == nil && e.cruiseControlBatch == nil }
 
-// runningPlan is a batch that the builtin engine is executing. Each step of its proposal changes one partition.
+// runningPlan is a batch that the builtin backend is executing. Each step of its proposal changes one partition.
 type runningPlan struct {
 	proposal  *proposal.Proposal
 	executor  *executor.Executor
@@ -134,14 +135,16 @@ func (e *Engine) setWaitMessage(why string) {
 // advance does the work of one call of Turn. The caller holds the cluster's lock for moving replicas.
 func (e *Engine) advance(ctx context.Context, clusterID string, stop bool) (time.Duration, error) {
 	e.refreshSettings(ctx)
-	// A rebalance that only changes leaders may hold the lock at the same time. This waits until no other holder is between
-	// reading partitions and reassigning them, so that neither overwrites the other's assignments.
-	endTurn, err := e.opts.Locks.BeginTurn(ctx, clusterID)
+	// The lock keeps out other operations that move replicas, but is shared with a rebalance that only changes leaders. So
+	// that the two do not overwrite each other's assignments, BeginTurn takes a second, exclusive lock for one round of
+	// reading partitions and reassigning them. It blocks until that second lock is free.
+	unlockRound, err := e.opts.Locks.BeginTurn(ctx, clusterID)
 	if err != nil {
 		return 0, err
 	}
-	defer endTurn()
+	defer unlockRound()
 	_, isInterrupted := e.opts.Locks.InterruptedBy(clusterID, e.lockHolder().Name)
+	// settings.Paused is the message that says why moves are paused. It is empty if they are allowed.
 	stop = stop || isInterrupted || e.settings.Paused != ""
 	if e.isIdle() && stop {
 		e.setWaitMessage(e.settings.Paused)
@@ -178,10 +181,13 @@ func (e *Engine) removeAndPlan(ctx context.Context) error {
 }
 
 // usesCruiseControl reports whether Cruise Control is the backend. It is false as long as no backend has been selected.
-func (e *Engine) usesCruiseControl() bool { return e.backendOr("") == apiv1.EngineCruiseControl }
+func (e *Engine) usesCruiseControl() bool {
+	return e.selectedBackendOr("") == apiv1.EngineCruiseControl
+}
 
 // advanceBuiltin lets the executor continue or stop the running plan, and cleans up if the plan has ended.
 func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
+	// moves.Engine is unrelated to this package's Engine. It only wraps the callback that runs one iteration of a backend.
 	result := e.callBackend(ctx, stop,
 		moves.Engine{RunIteration: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
 			p, err := e.runningPlan.executor.Turn(ctx, settings)
@@ -251,7 +257,8 @@ func (e *Engine) endPlan(p executor.Progress) {
 	e.runningPlan = nil
 	retryAt := now
 	if p.State == executor.Failed {
-		retryAt = now.Add(e.moveRun.Postpone())
+		// Postpone counts the failed attempt, and returns the delay before the next attempt.
+		retryAt = now.Add(e.batchRunner.Postpone())
 	}
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range e.requests {
@@ -267,12 +274,12 @@ func (e *Engine) endPlan(p executor.Progress) {
 	}
 }
 
-// callBackend calls the builtin engine or Cruise Control once, and reports throttles or reassignments that a batch leaves
+// callBackend calls the builtin backend or Cruise Control once, and reports throttles or reassignments that a batch leaves
 // behind. Unlike a rebalance, it does not call moves.Run.Verify at the end, because PollReplicas checks the result of each
 // topic separately.
 func (e *Engine) callBackend(ctx context.Context, stop bool, backend moves.Engine) moves.Result {
 	// The executor needs only the IDs of the cordoned brokers, not why each is cordoned.
-	result := e.moveRun.Move(ctx, backend,
+	result := e.batchRunner.Move(ctx, backend,
 		executor.Settings{Stop: stop, Cordons: moves.BrokerIDSet(e.settings.Cordons), Demoted: e.settings.Demoted})
 	e.stopTimedOut = result.State == moves.Abandoned
 	if leftovers := result.LeftBehind(); leftovers != "" && (e.isIdle() || e.stopTimedOut && !e.stopTimeoutReported) {

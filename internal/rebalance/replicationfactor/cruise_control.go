@@ -179,15 +179,15 @@ func (e *Engine) buildNextBatch(ctx context.Context) (*cruiseControlBatch, error
 	if err != nil {
 		return nil, err
 	}
-	check, err := e.readClusterAgain(ctx, input.Snapshot)
+	rereadCluster, err := e.readClusterAgain(ctx, input.Snapshot)
 	if err == nil {
-		e.addTopicsToBatch(batch, names, topics, input, check)
+		e.addTopicsToBatch(batch, names, topics, input, rereadCluster)
 	}
 	return batch, err
 }
 
 func (e *Engine) addTopicsToBatch(batch *cruiseControlBatch, names []string,
-	topics map[string]observed.Value[observed.Topic], input planInput, check *secondReading) {
+	topics map[string]observed.Value[observed.Topic], input planInput, rereadCluster *secondReading) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -202,7 +202,7 @@ func (e *Engine) addTopicsToBatch(batch *cruiseControlBatch, names []string,
 			r.end("", now)
 		default:
 			if why := cmp.Or(input.cruiseControlObstacle(topic, r.factor),
-				check.whyUnsafeForCruiseControl(name, topic, r.factor)); why != "" {
+				rereadCluster.whyUnsafeForCruiseControl(name, topic, r.factor)); why != "" {
 				r.end(why, now)
 				continue
 			}
@@ -241,7 +241,7 @@ func (e *Engine) storeNextBatch(ctx context.Context) error {
 		return err
 	}
 	if len(batch.Factors) == 0 {
-		defer e.refreshUsesCruiseControl(batch.ClusterID, Limits{CruiseControl: batch.At})
+		defer e.selectBackend(batch.ClusterID, Limits{CruiseControl: batch.At})
 		return e.endBatch(ctx, executor.Progress{State: executor.Stopped})
 	}
 	if previous := e.cruiseControlBatch; previous != nil && previous.At == batch.At {
@@ -319,7 +319,7 @@ func (e *Engine) advanceCruiseControl(ctx context.Context, stop bool) (time.Dura
 		return ccexecutor.PollInterval, nil
 	}
 	turn := func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
-		// Once the batch may have been sent, no second task must be started for it. That is unrelated to batch.isWithdrawn.
+		// If Cruise Control may already have received the batch, NoNewTask forbids sending the batch again.
 		p, err := batch.execution.Turn(ctx,
 			ccexecutor.RebalanceSpec{Request: batch.request(), Stop: settings.Stop, NoNewTask: batch.execution.MayHaveStartedTask})
 		if err != nil {
@@ -363,9 +363,9 @@ func describeWait(p executor.Progress) string {
 	return p.Note
 }
 
-// handleBatchError returns errors that do not come from Cruise Control. After an error of Cruise Control, it keeps the batch
-// to try again. It gives the batch up only if both of these are true: Cruise Control has not answered for
-// moves.UnansweredStopTimeout, and the cluster no longer uses that Cruise Control.
+// handleBatchError decides how to continue after err. If err comes from Cruise Control, the batch is kept and tried again. If
+// err has another source, or if there is no batch, err is returned unchanged. The batch is given up only if both of these are
+// true: Cruise Control has not answered for moves.UnansweredStopTimeout, and the cluster no longer uses that Cruise Control.
 func (e *Engine) handleBatchError(ctx context.Context, err error) (time.Duration, error) {
 	if _, isFromCruiseControl := errors.AsType[cruisecontrol.Error](err); !isFromCruiseControl || e.cruiseControlBatch == nil {
 		return 0, err

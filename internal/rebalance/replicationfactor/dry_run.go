@@ -51,8 +51,9 @@ func (e *Engine) verifyClusterByDryRun(ctx context.Context, batch *cruiseControl
 	return nil
 }
 
-// checkBrokerHosts returns an error if the brokers' host names in the result of a dry run belong to a Kafka resource other than
-// the one that the settings name. It checks nothing for a cluster without a Kafka resource.
+// checkBrokerHosts returns an error if the brokers' host names in the result of a dry run belong to another Kafka resource.
+// The type Limits holds all settings of the cluster, including the namespace and name of its Kafka resource. If the cluster
+// has no Kafka resource, nothing is checked.
 func checkBrokerHosts(settings Limits, result cruisecontrol.Result) error {
 	if settings.Name == "" {
 		return nil

@@ -10,8 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Limits are the settings, read from a cluster's Kubernetes resources, that say whether and how replication factors may be
-// changed.
+// Limits holds all settings of a cluster that matter for changing replication factors, not only numeric limits: which Kafka
+// resource the cluster has, who executes the changes, and which brokers they may use. The settings are read from the cluster's
+// Kubernetes resources.
 type Limits struct {
 	// Namespace and Name identify the Kafka resource. They are empty if the cluster has no such resource.
 	Namespace, Name string
@@ -25,11 +26,11 @@ type Limits struct {
 	// itself. RackAware makes Cruise Control refuse a replication factor that exceeds the number of racks.
 	CruiseControl cruisecontrol.Location
 	RackAware     bool
-	// Paused says why no replica may be copied or removed now; empty if they may.
+	// Paused is the message that says why copying and removing replicas is paused. It is empty if both are allowed.
 	Paused string
 }
 
-// ClusterSettingsOf reads the Limits from policy, which holds a Kafka resource and its related resources.
+// ClusterSettingsOf reads a cluster's settings from policy, which holds a Kafka resource and its related resources.
 func ClusterSettingsOf(policy moves.Policy) (settings Limits, err error) {
 	k := policy.Kafka
 	settings = Limits{Namespace: k.Namespace, Name: k.Name, RackAware: k.Spec.Kafka.Rack != nil}
@@ -56,9 +57,9 @@ func ClusterSettingsOf(policy moves.Policy) (settings Limits, err error) {
 // settingsInterval is how often the settings are read while replicas are being copied.
 const settingsInterval = 10 * time.Second
 
-// refreshSettings updates e.settings for one iteration of the Engine. If reading the settings fails, the previous settings stay
-// in effect. Paused is updated even then, because an invalid annotation on the Kafka resource must not keep a user from pausing
-// the copies.
+// refreshSettings updates e.settings for one iteration of the Engine. If reading the settings fails, the previous settings
+// stay in effect. The pause message (Paused) is updated even then, because an invalid annotation on the Kafka resource must
+// not keep a user from pausing the copies.
 func (e *Engine) refreshSettings(ctx context.Context) {
 	if !e.isIdle() && e.opts.Clock.Since(e.settingsReadAt) < settingsInterval {
 		return
@@ -67,7 +68,7 @@ func (e *Engine) refreshSettings(ctx context.Context) {
 	switch settings, err := e.opts.ClusterSettings(ctx); {
 	case err == nil:
 		e.settings = settings
-	case settings.Name != "": // The Kafka resource was read, so Paused is valid.
+	case settings.Name != "": // The Kafka resource was read, so the pause message is up to date.
 		e.settings.Paused = settings.Paused
 	}
 }

@@ -27,11 +27,12 @@ func (e *Engine) PollReplicas(ctx context.Context, changeIDs map[string]string) 
 		id, backend, isValid := parseChangeID(encodedID)
 		observation, exists := topics[name]
 		switch {
-		// The ID names its backend, the builtin engine or Cruise Control. The ID is rejected if the Engine uses the other
-		// backend, and accepted if the Engine has not selected one yet.
-		case !isValid || backend != e.backendOr(backend):
+		// The ID names the backend that started the change: Sluice itself or Cruise Control. The ID is rejected if the Engine
+		// has selected the other backend. If the Engine has not selected a backend yet, the call returns its argument, so
+		// every valid ID is accepted.
+		case !isValid || backend != e.selectedBackendOr(backend):
 			out[name] = Progress{State: Unknown,
-				Message: fmt.Sprintf("the change with the ID %q was not started by the %s engine", encodedID, e.backendOr(apiv1.EngineBuiltin))}
+				Message: fmt.Sprintf("the change with the ID %q was not started by the %s engine", encodedID, e.selectedBackendOr(apiv1.EngineBuiltin))}
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():

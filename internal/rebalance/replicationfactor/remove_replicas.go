@@ -131,7 +131,7 @@ func (e *Engine) chooseRemovals(ctx context.Context, batch *removalBatch) error 
 	if err != nil {
 		return err
 	}
-	if e.refreshUsesCruiseControl(input.ClusterID, input.settings) {
+	if e.selectBackend(input.ClusterID, input.settings) { // true if the backend is Cruise Control
 		return errSwitchedToCruiseControl
 	}
 	factors := map[string]int16{}

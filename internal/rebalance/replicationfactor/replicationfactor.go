@@ -28,7 +28,7 @@ import (
 // reports its progress. The work itself is done by Turn, which the owner of the Engine calls repeatedly, and which runs one
 // iteration each time.
 //
-// Topics are changed in batches, by one of two backends. With the builtin engine, Sluice removes replicas itself, and package
+// Topics are changed in batches, by one of two backends. With the builtin backend, Sluice removes replicas itself, and package
 // executor copies new replicas, with throttles and limits. If the cluster uses Cruise Control, Cruise Control does both.
 //
 // A batch is stored before the executor or Cruise Control starts on it, because Kafka does not show whether a throttle is left
@@ -57,18 +57,19 @@ type Engine struct {
 	// resumeMu is held while a batch from before a restart is loaded from the Store. isResumed is set afterward.
 	resumeMu  sync.Mutex
 	isResumed bool
-	// runningPlan is the batch that the builtin engine is executing; nil if there is none. Only Turn changes it.
+	// runningPlan is the batch that the builtin backend is executing; nil if there is none. Only Turn changes it.
 	runningPlan *runningPlan
 	// yieldLockUntil is when the Engine may take the cluster's lock again after giving it up for a rebalance.
 	yieldLockUntil time.Time
 	// stalledCopies is the number of new replicas that made no progress in the last call of Turn.
 	stalledCopies int
-	// moveRun calls the builtin engine or Cruise Control, and limits how long an attempt to stop a batch may take.
-	moveRun *moves.Run
-	// stopTimedOut reports that moveRun gave up stopping a batch in this call of Turn. stopTimeoutReported keeps that from
+	// batchRunner calls the builtin backend or Cruise Control, and limits how long an attempt to stop a batch may take.
+	batchRunner *moves.Run
+	// stopTimedOut reports that batchRunner gave up stopping a batch in this call of Turn. stopTimeoutReported keeps that from
 	// being logged again in the following calls.
 	stopTimedOut, stopTimeoutReported bool
-	// settings are what Turn last read from the Kubernetes resources, at settingsReadAt.
+	// settings are the cluster's settings that Turn last read from the Kubernetes resources, at settingsReadAt. The type
+	// Limits holds all of them, such as cordons, demoted brokers and the address of Cruise Control.
 	settings       Limits
 	settingsReadAt time.Time
 }
@@ -87,7 +88,7 @@ func New(kafka Kafka, opts Options) *Engine {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Engine{kafka: kafka, opts: opts, requests: requests{}, moveRun: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}, batchRunner: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
 }
 
 // Kafka has the calls that Engine makes.
@@ -111,9 +112,9 @@ type Store interface {
 type Options struct {
 	// Name is the name of the cluster. It appears in the messages of rebalances that wait for this Engine.
 	Name string
-	// ClusterSettings, if set, reads the cluster's settings, such as cordons, before each plan. No change begins if it fails.
+	// ClusterSettings, if set, reads the cluster's settings, such as cordons, before each plan. If it fails, no change begins.
 	ClusterSettings func(context.Context) (Limits, error)
-	// CruiseControl returns the client of the Cruise Control that Limits selects.
+	// CruiseControl returns the client of the Cruise Control whose address is in the cluster's settings.
 	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
 	// Store saves the current batch. Without a Store, throttles stay set if the process crashes.
 	Store Store
@@ -172,7 +173,7 @@ func (e *Engine) readPlanInput(ctx context.Context, kafka proposal.Kafka) (planI
 	return input, nil
 }
 
-// Started is the result of ChangeReplicas for one topic.
+// Started is the result of ChangeReplicas for one topic: the ID of the change, or the error that prevented the change.
 type Started struct {
 	// Session is the ID of the change, to pass to PollReplicas. It is never empty if Err is nil.
 	Session string
@@ -229,16 +230,16 @@ func parseChangeID(text string) (id changeID, backend string, ok bool) {
 		hasFactor && err == nil && (backend == apiv1.EngineBuiltin || backend == apiv1.EngineCruiseControl)
 }
 
-// backendOr returns the name of the backend that is in use, or fallback if none has been selected yet.
-func (e *Engine) backendOr(fallback string) string {
+// selectedBackendOr returns the name of the backend that is in use, or fallback if none has been selected yet.
+func (e *Engine) selectedBackendOr(fallback string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return cmp.Or(e.backend, fallback)
 }
 
-// refreshUsesCruiseControl selects the backend for new changes from the settings, and reports whether it is Cruise Control. It
+// selectBackend selects the backend for new changes from the settings, and reports whether it is Cruise Control. It
 // also records the cluster ID.
-func (e *Engine) refreshUsesCruiseControl(clusterID string, settings Limits) bool {
+func (e *Engine) selectBackend(clusterID string, settings Limits) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.clusterID = clusterID

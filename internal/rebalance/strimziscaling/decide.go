@@ -23,18 +23,22 @@ import (
 
 // Input is what is known of a cluster.
 type Input struct {
-	// Stored is the state that the previous reconciliation wrote to the ConfigMap.
+	// Stored is the state that the previous reconciliation wrote to the ConfigMap. Stored.Running() means that, according to
+	// this record, a plan is being executed. Stored.Operation is the current scaling, and its Mode is empty if there is none.
+	// The scaling stays in the record after its plan has ended, until its result has been verified.
 	Stored Record
 	// Blocker is the reason why the policy forbids moving replicas now. The zero value means that moves are allowed.
 	Blocker moves.Blocker
-	// BrokerChanges has the brokers that are being removed, and the new ones.
+	// BrokerChanges has the brokers that are being removed, and the new brokers. It also knows which auto-rebalance modes
+	// (add-brokers and remove-brokers) are turned on.
 	BrokerChanges autorebalance.Scaling
 	// Request is the request from Stored, updated for the current annotations and node pools.
 	Request Request
 	// Approval is the value of the annotation sluice.dev/rebalance-approve, with which a user approves a proposal by its
 	// ID.
 	Approval string
-	// IsExecuting reports that this process has begun to execute a plan.
+	// IsExecuting reports that this process has a plan in memory that it has begun to execute. Unlike Stored.Running(), it
+	// stays true if the ConfigMap is deleted, and is false after a restart.
 	IsExecuting bool
 
 	// Next is the emptying or filling that the brokers need next. The caller has to set it only if IsScaling or CanStartOperation is
@@ -99,8 +103,8 @@ const PoolsChanged = "the brokers of the pools have changed"
 
 // WhyOutdated returns the message for stopping an operation that is no longer wanted: either the user has turned off its
 // auto-rebalance mode (add-brokers or remove-brokers), or the brokers of the node pools have changed.
-func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string {
-	if pools.IsModeOff(op.Mode) {
+func WhyOutdated(op autorebalance.Operation, brokerChanges autorebalance.Scaling) string {
+	if brokerChanges.IsModeOff(op.Mode) {
 		return describeMissingMode(op.Mode)
 	}
 	return PoolsChanged
@@ -132,11 +136,11 @@ func Decide(in Input) Decision {
 		return Decision{Action: ExecuteScaling, Stop: WhyOutdated(in.Stored.Operation, in.BrokerChanges)}
 	case in.Stored.Running():
 		return Decision{Action: ExecuteScaling, Stop: blockedMessage}
-	case in.IsExecuting:
+	case in.IsExecuting: // This process executes a plan that the record does not have.
 		return Decision{Action: StopUnrecorded}
 	case in.Blocker.Blocks():
 		return Decision{Action: StayBlocked, State: blockedState(in.Blocker), Message: blockedMessage}
-	case in.Stored.Operation.Mode != "":
+	case in.Stored.Operation.Mode != "": // The plan of a scaling has ended, but its result is not verified yet.
 		return Decision{Action: VerifyScaling}
 	case in.CannotConnect != "":
 		return Decision{State: CannotConnect, Message: in.CannotConnect}
@@ -204,14 +208,14 @@ func SuccessMessage(op autorebalance.Operation) string {
 // RemovedMessage returns the message to use instead of SuccessMessage if Strimzi has already stopped or removed the emptied
 // brokers before Sluice verified that they are empty. Otherwise it returns "". Strimzi first stops an empty broker, and
 // then takes it out of the status of its pool.
-func RemovedMessage(op autorebalance.Operation, pools autorebalance.Scaling, cluster observed.Cluster) string {
+func RemovedMessage(op autorebalance.Operation, brokerChanges autorebalance.Scaling, cluster observed.Cluster) string {
 	registration, isKnown := cluster.Registration.Get()
 	isRunning := func(id int32) bool {
 		b, isRegistered := registration.Broker(id)
 		return isRegistered && !b.Fenced
 	}
 	switch {
-	case pools.HasRemoved(op):
+	case brokerChanges.HasRemoved(op):
 		return describeOutcome(op, "it is empty, and Strimzi has removed it", "they are empty, and Strimzi has removed them")
 	case isKnown && !slices.ContainsFunc(op.Brokers, isRunning):
 		return describeOutcome(op, "it is empty and has stopped, and Strimzi completes its removal",

@@ -105,7 +105,9 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 	waitingPlan := ""
 	if plan.ConfigMapCount > 0 && !s.Running() {
 		waitingPlan = plan.String()
-		// keyPlan gets the location of the next proposal, which has zero ConfigMaps, so that there is nothing to execute.
+		// The proposal must not run, so keyPlan gets an empty location (ConfigMapCount is zero), which means that there is
+		// nothing to execute. The empty location from Next has only the number of the first ConfigMap after those of the
+		// waiting proposal, where a later proposal would be stored.
 		plan = plan.Next()
 	}
 	for key, value := range map[string]string{

@@ -94,9 +94,9 @@ func (s *Sampler) Activity() *Activity {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.groups)) {
 		g := s.groups[name]
-		for p, consumer := range g.partitions {
+		for p, readState := range g.partitions {
 			if activity := byPartition[p]; activity != nil && activity.Measured {
-				s.addRead(activity, g, consumer, p, w, blindSpots)
+				s.addRead(activity, g, readState, p, w, blindSpots)
 			}
 		}
 	}
@@ -112,21 +112,21 @@ func (s *Sampler) Activity() *Activity {
 // activityOf returns the traffic of a partition's producers and followers. addRead adds the consumers later.
 func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots affectedNamesByReason) PartitionActivity {
 	written, blindSpotReason := p.writtenIn(w, blindSpots)
-	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: hasRateDespite(blindSpotReason),
+	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: isRateKnown(blindSpotReason),
 		Bytes: written.bytes, Records: written.records, Doubt: blindSpotReason}
-	a.Replicas, a.InSync, a.Size = p.replicas, p.inSync, p.last.bytes
+	a.Replicas, a.InSync, a.Size = p.replicas, p.inSync, p.lastLogState.bytes
 	if blindSpotReason == "" && p.firstSampledAt > w.from && written.bytes > 0 {
 		a.Doubt = NewTopics
 		blindSpots.add(NewTopics, p.name.Topic)
 	}
 	for _, broker := range p.replicas {
-		if _, running := s.ledByRunningBroker[broker]; broker == p.leader || !running {
+		if _, running := s.runningBrokers[broker]; broker == p.leader || !running {
 			continue
 		}
 		f := Follower{Broker: broker, Bytes: written.bytes}
 		if c := s.followerMeters[followerKey{p, broker}]; c != nil {
 			// PartialCopies means that only a part of what the follower copied from the leader may have been measured.
-			if f.Bytes = c.rate(w, written.bytes); c.growthUnobservedAt >= w.from && p.last.bytes > 0 {
+			if f.Bytes = c.rate(w, written.bytes); c.growthUnobservedAt >= w.from && p.lastLogState.bytes > 0 {
 				f.Doubt = PartialCopies
 				blindSpots.add(PartialCopies, p.name.Topic)
 			}
@@ -137,39 +137,39 @@ func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots affectedName
 }
 
 // addRead adds to a partition's activity what one consumer group reads. It skips idle groups that read nothing.
-func (s *Sampler) addRead(activity *PartitionActivity, g *group, consumer *consumption, p *partition, w windowSpan,
+func (s *Sampler) addRead(activity *PartitionActivity, g *group, readState *consumption, p *partition, w windowSpan,
 	blindSpots affectedNamesByReason) {
-	reading := g.estimateRead(consumer, p, w, throughput{activity.Bytes, activity.Records})
+	reading := g.estimateRead(readState, p, w, throughput{activity.Bytes, activity.Records})
 	if reading.steady {
 		activity.SteadyOut += activity.Bytes
 	}
-	// A group that has not been seen to commit is normally assumed to read what is written. But if an open transaction
-	// blocks the group, it reads nothing.
-	if consumer.atStableOffset && reading.blindSpotReason == RareCommits && consumer.progress == nil {
+	// A group that has not been seen to commit (its commitHistory is nil) is normally assumed to read what is written. But if
+	// an open transaction blocks the group, it reads nothing.
+	if readState.atStableOffset && reading.blindSpotReason == RareCommits && readState.commitHistory == nil {
 		reading.throughput, reading.blindSpotReason = throughput{}, StalledGroups
 	}
 	if reading.bytes == 0 && reading.blindSpotReason == "" && g.isIdle(w.to) {
-		if consumer.lag() > maxTransactionMarkers {
+		if readState.lag() > maxTransactionMarkers {
 			blindSpots.add(IdleGroups, g.Name)
 		}
 		return
 	}
-	read := Read{Group: g.Name, Member: consumer.member, Bytes: reading.bytes, Records: reading.records,
-		Lag: consumer.lag(), Doubt: reading.blindSpotReason}
-	read.Stalled = reading.blindSpotReason == StalledGroups && consumer.member != nil
-	read.Blocked = read.Stalled && consumer.atStableOffset
-	if consumer.offsetsSeenAt == 0 {
+	read := Read{Group: g.Name, Member: readState.member, Bytes: reading.bytes, Records: reading.records,
+		Lag: readState.lag(), Doubt: reading.blindSpotReason}
+	read.Stalled = reading.blindSpotReason == StalledGroups && readState.member != nil
+	read.Blocked = read.Stalled && readState.atStableOffset
+	if readState.offsetsSeenAt == 0 {
 		read.Lag = -1
 	}
 	var certain bool
-	if read.Broker, certain = s.fetchSource(p, consumer.member); !certain && read.Bytes > 0 {
+	if read.Broker, certain = s.fetchSource(p, readState.member); !certain && read.Bytes > 0 {
 		read.Doubt = UnknownFetchSource
 	}
 	if read.Doubt != "" {
 		read.MarginOfError = max(read.Bytes, activity.Bytes) + p.maxUnnoticedBytes(read)/w.seconds()
 	}
 	blindSpots.add(read.Doubt, g.Name)
-	if consumer.progress != nil && consumer.progress.laggedAt >= w.from {
+	if readState.commitHistory != nil && readState.commitHistory.missedTargetAt >= w.from {
 		blindSpots.add(LaggingGroups, g.Name)
 	}
 	activity.Reads = append(activity.Reads, read)
@@ -179,13 +179,13 @@ func (s *Sampler) addRead(activity *PartitionActivity, g *group, consumer *consu
 // the size of the whole log. For a consumer that commits rarely, it is the size of its consumer lag. There is no limit for
 // a stalled consumer, which may be fetching the same records again and again.
 func (p *partition) maxUnnoticedBytes(read Read) float64 {
-	switch retainedOffsets := p.last.endOffset - p.last.startOffset; {
+	switch retainedOffsets := p.lastLogState.endOffset - p.lastLogState.startOffset; {
 	case read.Doubt == StalledGroups:
 		return math.Inf(1)
 	case read.Doubt == RareCommits && read.Lag < retainedOffsets:
-		return float64(p.last.bytes) * float64(read.Lag) / float64(retainedOffsets)
+		return float64(p.lastLogState.bytes) * float64(read.Lag) / float64(retainedOffsets)
 	}
-	return float64(p.last.bytes)
+	return float64(p.lastLogState.bytes)
 }
 
 // isRetired reports whether a broker was emptied and stopped, but never unregistered.
@@ -195,7 +195,7 @@ func (s *Sampler) isRetired(b observed.Broker) bool {
 
 // addClusterDoubts fills in Activity.BrokerDoubts for the blind spots that are not tied to one partition.
 func (s *Sampler) addClusterDoubts(a *Activity, blindSpots affectedNamesByReason) {
-	running := slices.Collect(maps.Keys(s.ledByRunningBroker))
+	running := slices.Collect(maps.Keys(s.runningBrokers))
 	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.sampleErrByBroker))...)
 	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {

@@ -105,9 +105,9 @@ func (n affectedNamesByReason) add(reason, name string) {
 	n[reason][name] = true
 }
 
-// addIfBytesInUncertain records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the
+// addIfWriteRateIsUncertain records the partition's topic if there is a reason to doubt its bytes in. sizeUnknown means that the
 // size of its records could not be determined.
-func (n affectedNamesByReason) addIfBytesInUncertain(p *partition, hasWrites, sizeUnknown bool) {
+func (n affectedNamesByReason) addIfWriteRateIsUncertain(p *partition, hasWrites, sizeUnknown bool) {
 	storage, known := p.topic.storage.Get()
 	switch {
 	case sizeUnknown:

@@ -72,7 +72,9 @@ func (g *group) unchangedFor(now timestamp) time.Duration {
 
 // isCheckDue reports whether an idle group should be described again. The longer the group has been idle, the longer the wait.
 func (g *group) isCheckDue(now timestamp, window time.Duration) bool {
-	// A tracked group waits an eighth (1/periodsPerWindow) of the time for which it has been idle.
+	// A tracked group waits an eighth of the time for which it has been idle, and an untracked group at least half of that
+	// time. periodsPerWindow, which is 8, serves only as the divisor here. window is the time span over which traffic is
+	// averaged.
 	wait := min(g.unchangedFor(now)/periodsPerWindow, maxIdleCheckInterval)
 	if g.partitions == nil {
 		wait = max(g.unchangedFor(now)/2, min(window/4, maxIdleCheckInterval))
@@ -107,7 +109,7 @@ func (s *Sampler) newGroupUpdate() *groupUpdate {
 func (s *Sampler) refreshGroups(ctx context.Context) {
 	u := s.newGroupUpdate()
 	s.ignoredGroup = ""
-	s.groupErrors = observed.MapConcurrently(slices.Sorted(maps.Keys(s.ledByRunningBroker)), func(broker int32) error {
+	s.groupErrors = observed.MapConcurrently(slices.Sorted(maps.Keys(s.runningBrokers)), func(broker int32) error {
 		if err := s.sampleErrByBroker[broker]; err != nil {
 			return err
 		}
@@ -125,8 +127,8 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 			u.idleGroups, u.idlePartitions = u.idleGroups-1, u.idlePartitions-len(g.partitions)
 			g.partitions, g.mayLag, g.partlyTracked = nil, false, false
 		}
-		maps.DeleteFunc(g.partitions, func(_ *partition, consumer *consumption) bool {
-			return g.describeAttemptedAt.since(consumer.observedAt) > s.window
+		maps.DeleteFunc(g.partitions, func(_ *partition, readState *consumption) bool {
+			return g.describeAttemptedAt.since(readState.observedAt) > s.window
 		})
 		if g.listedAt < previousListingAt && (len(s.groupErrors) == 0 || u.now.since(g.listedAt) > s.window) {
 			delete(s.groups, name)
@@ -139,7 +141,7 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 func (s *Sampler) describeGroupsThatMayLag(ctx context.Context) {
 	u, byCoordinator := s.newGroupUpdate(), map[int32][]observed.ListedGroup{}
 	for _, g := range s.groups {
-		if _, running := s.ledByRunningBroker[g.coordinator]; g.mayLag && running && !g.isIdle(u.now) &&
+		if _, running := s.runningBrokers[g.coordinator]; g.mayLag && running && !g.isIdle(u.now) &&
 			s.sampleErrByBroker[g.coordinator] == nil {
 			byCoordinator[g.coordinator] = append(byCoordinator[g.coordinator], g.ListedGroup)
 		}
@@ -202,25 +204,25 @@ func (u *groupUpdate) recordDescription(g *group, described observed.Group) {
 	}
 	g.mayLag, g.partlyTracked = false, false
 	for _, name := range described.Assigned {
-		if consumer, _ := u.consumptionOf(g, name); consumer != nil {
-			consumer.recordAssignment(u.now, g.describedAt[1])
+		if readState, _ := u.consumptionOf(g, name); readState != nil {
+			readState.recordAssignment(u.now, g.describedAt[1])
 		}
 	}
 	for _, c := range described.Commits {
-		if consumer, p := u.consumptionOf(g, c.TopicPartition); consumer != nil && !p.last.at.IsZero() {
-			if !g.HasMembers && consumer.assignedAt != 0 && consumer.assignedAt < g.describedAt[1] &&
-				c.Offset != consumer.committedOffset {
-				*consumer = consumption{observedAt: u.now} // the offsets were reset after the members had left
+		if readState, p := u.consumptionOf(g, c.TopicPartition); readState != nil && !p.lastLogState.at.IsZero() {
+			if !g.HasMembers && readState.assignedAt != 0 && readState.assignedAt < g.describedAt[1] &&
+				c.Offset != readState.committedOffset {
+				*readState = consumption{observedAt: u.now} // the offsets were reset after the members had left
 			}
-			consumer.recordCommit(u.now, c.Offset, p.last)
-			g.mayLag = g.mayLag || consumer.needsFrequentSamples(u.now, u.window)
+			readState.recordCommit(u.now, c.Offset, p.lastLogState)
+			g.mayLag = g.mayLag || readState.needsFrequentSamples(u.now, u.window)
 		}
 	}
 	for _, m := range described.Members {
 		member := &observed.Member{ClientID: words.CutEnd(m.ClientID, maxClientIDLength), Host: m.Host, Rack: m.Rack, RackUnknown: m.RackUnknown}
 		for _, name := range m.Assigned {
-			if consumer := g.partitions[u.partitions[name]]; consumer != nil {
-				consumer.member = member
+			if readState := g.partitions[u.partitions[name]]; readState != nil {
+				readState.member = member
 			}
 		}
 	}
@@ -251,20 +253,20 @@ func (u *groupUpdate) compareCommits(g *group, commits []observed.Commit) {
 // the partition is unknown, or if maxTrackedPartitions is reached.
 func (u *groupUpdate) consumptionOf(g *group, name observed.TopicPartition) (*consumption, *partition) {
 	p := u.partitions[name]
-	consumer := g.partitions[p]
+	readState := g.partitions[p]
 	switch {
 	case p == nil:
 		return nil, nil
-	case consumer == nil && u.trackedPartitions >= maxTrackedPartitions:
+	case readState == nil && u.trackedPartitions >= maxTrackedPartitions:
 		g.partlyTracked = true
 		return nil, nil
-	case consumer == nil:
-		consumer = &consumption{}
-		g.partitions[p] = consumer
+	case readState == nil:
+		readState = &consumption{}
+		g.partitions[p] = readState
 		u.trackedPartitions++
 	}
-	consumer.observedAt = u.now
-	return consumer, p
+	readState.observedAt = u.now
+	return readState, p
 }
 
 // mayReadUntrackedPartitions reports whether a group may be reading partitions that are not tracked. That is possible for a

@@ -18,9 +18,10 @@ const (
 	recentCommitAge    = 12 * time.Second
 	// missedCommitAfter is the time after which a consumer with the default interval should have committed.
 	missedCommitAfter = autoCommitInterval + time.Second
-	// laggingAfter decides when a group counts as lagging. The Sampler notes the log end offset at some moment. The group is
-	// lagging if it has not reached that offset after this much time, although it has committed twice since then.
-	laggingAfter = 10 * time.Second
+	// catchUpTimeout is how long a group may take to reach a target offset, which is the log end offset at an earlier moment.
+	// If the group takes longer, although it has committed twice since that moment, the Sampler reports it to the user as
+	// lagging (LaggingGroups).
+	catchUpTimeout = 10 * time.Second
 	// stalledAfter is how long a group member may go without a commit before it counts as stopped. It applies until the
 	// member's commit interval is known. It is long because Kafka Connect commits only once a minute
 	// (offset.flush.interval.ms).
@@ -28,8 +29,8 @@ const (
 	// longestCommitInterval is how long a consumer that joins no group may go without a commit before it counts as stopped.
 	// Flink is such a consumer, and commits only at each checkpoint.
 	longestCommitInterval = 15 * time.Minute
-	// maxTransactionMarkers is how far a committed offset may stay behind without counting as consumer lag. Transaction
-	// markers have offsets, too, but are not delivered to consumers.
+	// maxTransactionMarkers is how far a committed offset may trail the log end offset without counting as consumer lag.
+	// Transaction markers have offsets, too, but are not delivered to consumers.
 	maxTransactionMarkers = 16
 	// commitDelay is how far the commit of a consumer that keeps up may trail the end of the log.
 	commitDelay = 2 * time.Second
@@ -62,32 +63,34 @@ type consumption struct {
 	lastCommitOrNoLagAt timestamp
 	// atStableOffset reports that FindOpenTransactions has found the committed offset just before an open transaction.
 	atStableOffset bool
-	// progress is nil until the committed offset changes.
-	progress *commitProgress
+	// commitHistory is nil until the Sampler has seen the committed offset change.
+	commitHistory *commitHistory
 }
 
-// commitProgress records how the committed offset of a consumer advances. The consumer's rate is measured from one commit to
+// commitHistory records how the committed offset of a consumer advances. The consumer's rate is measured from one commit to
 // another, because the window of a measurement may begin and end anywhere between two commits.
-type commitProgress struct {
-	// The window is divided into periods. For each period, newest first, offsets has how far the committed offset advanced,
-	// and seconds has how long that advance took.
-	offsets, seconds [periodsPerWindow + 1]float32
+type commitHistory struct {
+	// Traffic is averaged over a window of time, which is divided into periods of about an eighth of its length. For each
+	// period, newest first, offsetsAdvanced has how far the committed offset advanced, and advanceSeconds has how long that
+	// took. The arrays have one extra element, because the newest period is still incomplete.
+	offsetsAdvanced, advanceSeconds [periodsPerWindow + 1]float32
 	// lastAdvance is by how many offsets the last commit advanced. committedAt has the times of the last commits, newest
 	// first.
 	lastAdvance float32
 	committedAt [3]timestamp
-	// behind reports that the last commit was not near the end of the log. lastBehindAt is when the consumer was last seen
-	// not keeping up: the time of the last commit that was behind, or of the first commit after catching up.
-	behind       bool
-	lastBehindAt timestamp
+	// farFromEnd reports that the last commit was not near the end of the log. lastFarFromEndAt is the time of the last commit
+	// that was far from the end, or of the first commit after catching up.
+	farFromEnd       bool
+	lastFarFromEndAt timestamp
 	// paceChangedAt is when the consumer's rate last changed sharply.
 	paceChangedAt timestamp
 	// targetOffset was the log end offset at targetSetAt. Whenever the group reaches it, the current log end offset becomes
-	// the next target. laggedAt is when the group last took too long to reach the target (see laggingAfter).
-	targetOffset          int64
-	targetSetAt, laggedAt timestamp
+	// the next target. missedTargetAt is when the group last took longer than catchUpTimeout to reach the target.
+	targetOffset                int64
+	targetSetAt, missedTargetAt timestamp
 }
 
+// lag returns the consumer lag in offsets, as of the last sample.
 func (c *consumption) lag() int64 { return max(c.endOffset-c.committedOffset, 0) }
 
 // recordAssignment records that a member has the partition now. previousDescribeAt is when the group's members were read
@@ -126,19 +129,19 @@ func (c *consumption) recordProgress(now timestamp, commit int64, log logState) 
 		return maxTransactionMarkers + int64(float64(log.endOffset-c.endOffset)*d.Seconds()/elapsed.Seconds())
 	}
 	commitInterval := max(now.since(c.offsetsFirstSeenAt), autoCommitInterval)
-	if c.progress == nil {
-		c.progress = &commitProgress{behind: c.lag() > lagAllowanceFor(c.commitTimeout()), targetOffset: c.endOffset,
+	if c.commitHistory == nil {
+		c.commitHistory = &commitHistory{farFromEnd: c.lag() > lagAllowanceFor(c.commitTimeout()), targetOffset: c.endOffset,
 			targetSetAt: c.offsetsSeenAt}
 	} else {
-		commitInterval = now.since(c.progress.committedAt[0])
+		commitInterval = now.since(c.commitHistory.committedAt[0])
 	}
-	p := c.progress
+	p := c.commitHistory
 	// The first observed commit also covered records that were read before sampling began. The second commit reveals the
 	// commit interval, so the first advance can be scaled down now. For example, if the interval is 60s and the first
 	// commit came 15s after sampling began, a quarter of its advance counts.
-	if i := slices.IndexFunc(p.seconds[:], func(s float32) bool { return s > 0 }); i >= 0 && p.committedAt[1] == 0 {
-		p.seconds[i] = float32(p.committedAt[0].since(c.offsetsFirstSeenAt).Seconds())
-		p.offsets[i] *= min(1, p.seconds[i]/float32(commitInterval.Seconds()))
+	if i := slices.IndexFunc(p.advanceSeconds[:], func(s float32) bool { return s > 0 }); i >= 0 && p.committedAt[1] == 0 {
+		p.advanceSeconds[i] = float32(p.committedAt[0].since(c.offsetsFirstSeenAt).Seconds())
+		p.offsetsAdvanced[i] *= min(1, p.advanceSeconds[i]/float32(commitInterval.Seconds()))
 	}
 	readFrom := c.committedOffset
 	if commit >= log.startOffset { // Records that retention has deleted were skipped, not read.
@@ -157,19 +160,19 @@ func (c *consumption) recordProgress(now timestamp, commit int64, log logState) 
 		}
 	}
 	p.lastAdvance = advance
-	p.offsets[0] += advance
-	p.seconds[0] += float32(commitInterval.Seconds())
+	p.offsetsAdvanced[0] += advance
+	p.advanceSeconds[0] += float32(commitInterval.Seconds())
 	pushFront(p.committedAt[:], now)
 
-	wasBehind := p.behind
-	if p.behind = log.endOffset-commit > lagAllowanceFor(elapsed+commitDelay); p.behind || wasBehind {
-		p.lastBehindAt = now
+	wasFarFromEnd := p.farFromEnd
+	if p.farFromEnd = log.endOffset-commit > lagAllowanceFor(elapsed+commitDelay); p.farFromEnd || wasFarFromEnd {
+		p.lastFarFromEndAt = now
 	}
 	switch {
 	case commit+maxTransactionMarkers >= min(p.targetOffset, log.endOffset):
 		p.targetOffset, p.targetSetAt = log.endOffset, now
-	case now.since(p.targetSetAt) >= laggingAfter && p.committedAt[1] > p.targetSetAt:
-		p.laggedAt = now
+	case now.since(p.targetSetAt) >= catchUpTimeout && p.committedAt[1] > p.targetSetAt:
+		p.missedTargetAt = now
 	}
 }
 
@@ -178,20 +181,20 @@ func differSharply(a, b float32) bool { return max(a, b) > 1.5*min(a, b) }
 // needsFrequentSamples reports whether the group's offsets should be read in every sample, so that the time of its next
 // commit is known precisely. That is needed in two cases:
 //   - The consumer was first seen with a lag a moment ago, and it is not known yet whether it keeps up.
-//   - The consumer was behind at some time within the window.
+//   - At some time within the window, the consumer's commit was far from the end of the log.
 func (c *consumption) needsFrequentSamples(now timestamp, window time.Duration) bool {
-	if c.progress == nil {
+	if c.commitHistory == nil {
 		return c.lag() > maxTransactionMarkers && now.since(c.offsetsFirstSeenAt) < recentCommitAge
 	}
-	return c.progress.lastBehindAt != 0 && now.since(c.progress.lastBehindAt) < window
+	return c.commitHistory.lastFarFromEndAt != 0 && now.since(c.commitHistory.lastFarFromEndAt) < window
 }
 
 // commitIntervals returns the shorter and the longer of the last two times between commits; zero before the second commit.
 func (c *consumption) commitIntervals() (shorter, longer time.Duration) {
-	if c.progress == nil || c.progress.committedAt[1] == 0 {
+	if c.commitHistory == nil || c.commitHistory.committedAt[1] == 0 {
 		return 0, 0
 	}
-	at := c.progress.committedAt
+	at := c.commitHistory.committedAt
 	last, before := at[0].since(at[1]), at[1].since(at[2])
 	if at[2] == 0 {
 		before = last

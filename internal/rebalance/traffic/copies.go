@@ -23,9 +23,9 @@ type followerMeter struct {
 	// fetched has the growth of the log in each period, newest first. A period is one of the parts into which the window of
 	// a measurement is divided.
 	fetched [periodsPerWindow + 1]float32
-	// inSyncUntil is when an existing replica was first seen out of sync, and is zero for a new replica. Until that time,
-	// the replica is assumed to have fetched what producers wrote. behindAt is when the replica was last seen out of sync.
-	inSyncUntil, behindAt timestamp
+	// firstOutOfSyncAt and lastOutOfSyncAt are when the replica was first and last seen out of sync. Before firstOutOfSyncAt,
+	// the replica is assumed to have fetched what producers wrote. For a new replica, firstOutOfSyncAt is zero.
+	firstOutOfSyncAt, lastOutOfSyncAt timestamp
 	// growthUnobservedAt is the last time at which the growth could not be observed. The follower may then have fetched more
 	// than was measured, which Sampler.Activity reports.
 	growthUnobservedAt timestamp
@@ -41,11 +41,11 @@ func (s *Sampler) watchFollowers(p *partition, described *observed.Partition, no
 		}
 		switch key := (followerKey{p, broker}); {
 		case isNew:
-			s.followerMeters[key] = &followerMeter{behindAt: now}
+			s.followerMeters[key] = &followerMeter{lastOutOfSyncAt: now}
 		case s.followerMeters[key] == nil:
-			s.followerMeters[key] = &followerMeter{size: -1, inSyncUntil: now, behindAt: now}
+			s.followerMeters[key] = &followerMeter{size: -1, firstOutOfSyncAt: now, lastOutOfSyncAt: now}
 		default:
-			s.followerMeters[key].behindAt = now
+			s.followerMeters[key].lastOutOfSyncAt = now
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (s *Sampler) recordFollowerGrowth(samples map[int32]brokerSample) {
 	for r, c := range s.followerMeters {
 		size, reported := samples[r.broker].followerSizes[r.partition]
 		switch {
-		case now.since(c.behindAt) > s.window+s.window/4:
+		case now.since(c.lastOutOfSyncAt) > s.window+s.window/4:
 			delete(s.followerMeters, r)
 		case !reported && c.size < 0:
 			// A restarted broker may already be fetching before it reports a size, and those bytes are not counted.
@@ -92,7 +92,7 @@ func (s *Sampler) recordFollowerGrowth(samples map[int32]brokerSample) {
 // rate returns the mean bytes per second that the replica has fetched in the window. bytesIn is the rate at which
 // producers write to the partition.
 func (c *followerMeter) rate(w windowSpan, bytesIn float64) float64 {
-	return (sum(c.fetched[:w.periods]) + bytesIn*max(0, c.inSyncUntil.since(w.from).Seconds())) / w.seconds()
+	return (sum(c.fetched[:w.periods]) + bytesIn*max(0, c.firstOutOfSyncAt.since(w.from).Seconds())) / w.seconds()
 }
 
 func sum(values []float32) (total float64) {

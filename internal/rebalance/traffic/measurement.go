@@ -1,10 +1,11 @@
 // Package traffic measures the bytes in and bytes out of each partition, using only the Kafka protocol.
 //
-// A sample reads the log start offset, log end offset and size of each partition from its leader. Bytes in are the
-// growth of the log between samples. Where retention or compaction also removed data, they are estimated from the
-// number of new offsets (meter.go). A consumer group that keeps up reads the same bytes, and one that does not is measured
-// by its commits (reading.go). A Measurement has the steady part of this traffic, which rebalance plans use. An Activity has all
-// of it, including temporary traffic such as catching up. Traffic that these methods miss is reported as a BlindSpot.
+// A sample reads the log start offset, log end offset and size of each partition from its leader. Bytes in are the growth of
+// the log between samples. Where retention or compaction also removed data, they are estimated from the number of new offsets
+// (meter.go). Bytes out are what consumer groups read. If a group keeps up with the producers, its bytes out equal the bytes
+// in. If a group falls behind, its bytes out are estimated from its committed offsets (reading.go). A Measurement has the
+// steady part of this traffic, which rebalance plans use. An Activity has all of it, including temporary traffic such as
+// catching up. Traffic that these methods miss is reported as a BlindSpot.
 package traffic
 
 import (
@@ -49,8 +50,8 @@ type Measurement struct {
 	BlindSpots []BlindSpot
 }
 
-// Measurement computes the traffic of the window that ends with the last sample. The result is nil until the samples
-// cover a window, and when the last successful sample is older than one window plus two minutes.
+// Measurement computes the traffic of the window that ends with the last sample. It returns nil in two cases: the samples do
+// not cover a whole window yet, or the last successful sample is older than one window plus two minutes.
 func (s *Sampler) Measurement() *Measurement {
 	if !s.coversWindow() {
 		return nil
@@ -58,7 +59,7 @@ func (s *Sampler) Measurement() *Measurement {
 	window, w := s.currentWindow() // w is the same window in the Sampler's compact timestamps.
 	m, blindSpots := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, affectedNamesByReason{}
 	for name, p := range s.partitions {
-		if written, blindSpotReason := p.writtenIn(w, blindSpots); hasRateDespite(blindSpotReason) {
+		if written, blindSpotReason := p.writtenIn(w, blindSpots); isRateKnown(blindSpotReason) {
 			m.Rates[name] = Rate{In: written.bytes}
 		}
 	}
@@ -78,13 +79,13 @@ func (s *Sampler) Measurement() *Measurement {
 // grow by the partition's bytes in. A blind spot is recorded where the group's actual reads may differ from that.
 func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w windowSpan, blindSpots affectedNamesByReason) {
 	var actualRate, steadyRate float64
-	for p, consumer := range g.partitions {
+	for p, readState := range g.partitions {
 		rate, measured := rates[p.name]
 		if !measured || s.partitions[p.name] != p {
 			continue
 		}
 		written, _ := p.writtenIn(w, blindSpots)
-		read := g.estimateRead(consumer, p, w, written)
+		read := g.estimateRead(readState, p, w, written)
 		if read.steady && read.blindSpotReason == StalledGroups {
 			read.blindSpotReason = RareCommits
 		}
@@ -95,10 +96,10 @@ func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *grou
 			continue
 		}
 		rates[p.name], steadyRate = Rate{In: rate.In, Out: rate.Out + rate.In}, steadyRate+rate.In
-		if consumer.progress != nil && consumer.progress.laggedAt >= w.from {
+		if readState.commitHistory != nil && readState.commitHistory.missedTargetAt >= w.from {
 			blindSpots.add(LaggingGroups, g.Name)
 		}
-		if source, certain := s.fetchSource(p, consumer.member); rate.In > 0 && (source != p.leader || !certain) {
+		if source, certain := s.fetchSource(p, readState.member); rate.In > 0 && (source != p.leader || !certain) {
 			blindSpots.add(FollowerFetching, g.Name)
 		}
 	}

@@ -29,7 +29,7 @@ func (a logGrowth) bytesPerOffset() float32 { return a.bytes / a.offsets }
 // meter estimates how many bytes producers write to one partition, from successive states of its log. It uses a fixed amount
 // of memory.
 type meter struct {
-	last logState
+	lastLogState logState
 	// appendOnlyIntervals has the latest intervals in which the log only grew, newest first. They show the size of the records.
 	appendOnlyIntervals [7]logGrowth
 	// written has the growth in each period, newest first. Records whose size is known are counted in bytes. The other
@@ -45,8 +45,8 @@ type meter struct {
 
 // add records the growth of the log since the previous sample.
 func (m *meter) add(current logState, compacted bool) {
-	previous := m.last
-	m.last = current
+	previous := m.lastLogState
+	m.lastLogState = current
 	// If the end offset went back, the log was truncated, and the difference does not show what was written.
 	if previous.at.IsZero() || current.endOffset < previous.endOffset || !current.at.After(previous.at) {
 		return
@@ -103,9 +103,9 @@ func (m *meter) learnRecordSize(growth logGrowth) bool {
 	return growth.bytes >= 0
 }
 
-// minSampledShare decides whether an estimated record size is trusted. For example, to convert 10,000 offsets to bytes, the
-// size must come from at least 100 offsets in append-only intervals. Otherwise a few records between two bursts could
-// determine the size for the bursts, whose records are batched and compressed differently.
+// minSampledShare decides whether an estimated record size is trusted. For example, to convert 10,000 new records to bytes,
+// the mean record size must have been measured over at least 100 records in append-only intervals. Otherwise a few records
+// between two bursts could determine the record size for the bursts, whose records are batched and compressed differently.
 const minSampledShare = 0.01
 
 // estimateBytesPerOffset estimates the mean record size, with which the caller converts the given number of offsets to
@@ -161,11 +161,11 @@ func (m *meter) totalWritten(periodCount int, compacted bool) (bytes, seconds fl
 		offsets += a.offsets
 	}
 	size, known := m.estimateBytesPerOffset(offsets, compacted)
-	retained := m.last.endOffset - m.last.startOffset
+	retained := m.lastLogState.endOffset - m.lastLogState.startOffset
 	if !known && retained > 0 {
 		// Fall back to the mean record size of the whole log. For a compacted log that is too low, because the log has
 		// fewer records than offsets.
-		size = float32(m.last.bytes) / float32(retained)
+		size = float32(m.lastLogState.bytes) / float32(retained)
 		known = !compacted
 	}
 	return bytes + float64(offsets)*float64(size), seconds, !known

@@ -16,7 +16,9 @@ import (
 //   - stalledAfter (90s): a group member counts as stalled, unless it is known to commit rarely.
 //   - longestCommitInterval (15m): any consumer counts as stopped.
 //
-// The arrays describedAt and committedAt are sorted newest first: index 0 is the latest time, and index 1 the time before.
+// A consumption's commitHistory is nil until the committed offset has been seen to change. For each period, it has how far
+// that offset advanced (offsetsAdvanced) and how long that took (advanceSeconds). The arrays describedAt and committedAt are
+// sorted newest first: index 0 is the latest time, and index 1 the time before.
 
 // windowSpan is the window of a measurement, expressed in the Sampler's timestamps.
 type windowSpan struct {
@@ -46,18 +48,19 @@ func (g *group) estimateRead(c *consumption, p *partition, w windowSpan, written
 	// The partition counts as assigned if a member had it either of the last two times that the group was described,
 	// because assignments are missing during a group rebalance.
 	assigned := c.assignedAt != 0 && c.assignedAt >= max(g.describedAt[1], w.from)
-	// Some clients commit only the partitions from which they have received records. A checksum other than zero shows that
-	// the group has committed other partitions.
+	// Some clients commit only the partitions from which they have received records. g.offsetsChecksum is computed from all
+	// committed offsets of the group, and is zero if there are none. Any other value shows that the group does commit, even if
+	// it has no commit for this partition.
 	nothingToCommit := g.offsetsChecksum != 0 && written.records == 0
 	switch {
 	// If offsetsSeenAt is zero, no committed offset has been seen for the partition.
-	case c.offsetsSeenAt == 0 && assigned && p.last.bytes > 0 && !nothingToCommit:
+	case c.offsetsSeenAt == 0 && assigned && p.lastLogState.bytes > 0 && !nothingToCommit:
 		return readEstimate{written, true, GroupsWithoutCommits}
 	case c.offsetsSeenAt == 0:
 		return readEstimate{steady: assigned}
 	}
 	read := c.estimateWithoutNewCommit(assigned, written)
-	if c.progress != nil {
+	if c.commitHistory != nil {
 		read = c.estimateFromCommits(assigned, p, w, written)
 	}
 	if read.blindSpotReason == "" && max(c.offsetsFirstSeenAt, c.joinedAt) > w.from && read.bytes > 0 {
@@ -95,23 +98,23 @@ func (c *consumption) estimateWithoutNewCommit(assigned bool, written throughput
 // estimateFromCommits handles a group whose committed offset has been seen to change. Normally the group keeps up, and
 // reads what is written. If the group is behind or has stopped, the rate comes from how far its commits advanced.
 func (c *consumption) estimateFromCommits(assigned bool, p *partition, w windowSpan, written throughput) readEstimate {
-	commits := c.progress
+	history := c.commitHistory
 	interval, _ := c.commitIntervals()
-	memberHasLeft := !assigned && c.assignedAt != 0 && commits.committedAt[1] <= c.assignedAt
+	memberHasLeft := !assigned && c.assignedAt != 0 && history.committedAt[1] <= c.assignedAt
 	switch overdue := c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) > c.commitTimeout(); {
 	case !assigned && c.assignedAt == 0 && interval == 0:
 		return c.estimateFromOneCommit(overdue, w, written)
 	case overdue || memberHasLeft:
-		read := p.estimateFromRecordRate(sum(commits.offsets[:w.periods])/w.seconds(), written)
+		read := p.estimateFromRecordRate(sum(history.offsetsAdvanced[:w.periods])/w.seconds(), written)
 		mayCommitRarely := assigned && interval == 0 && c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) <= longestCommitInterval
-		read.steady = mayCommitRarely || commits.committedAt[1] > w.from
+		read.steady = mayCommitRarely || history.committedAt[1] > w.from
 		if assigned {
 			read.blindSpotReason = StalledGroups
-		} else if commits.paceChangedAt > w.from {
+		} else if history.paceChangedAt > w.from {
 			read.blindSpotReason = BurstyGroups
 		}
 		return read
-	case commits.lastBehindAt <= w.from && !commits.behind && !c.hasResumed(w):
+	case history.lastFarFromEndAt <= w.from && !history.farFromEnd && !c.hasResumed(w):
 		return readEstimate{written, true, ""}
 	}
 	read := p.estimateFromRecordRate(c.commitRate(w), written)
@@ -120,17 +123,18 @@ func (c *consumption) estimateFromCommits(assigned bool, p *partition, w windowS
 	switch read.steady = true; {
 	case interval == 0 || interval.Seconds() > w.seconds()/4:
 		read.blindSpotReason = RareCommits
-	case commits.paceChangedAt > w.from:
+	case history.paceChangedAt > w.from:
 		read.blindSpotReason = BurstyGroups
 	}
 	return read
 }
 
-// hasResumed reports whether the consumer has committed again after a pause that began before the window. The time that its
-// commits cover is then clearly longer than the window.
+// hasResumed reports whether the consumer has committed again after a pause that began before the window. Each commit adds the
+// time since the previous commit to advanceSeconds, so the first commit after a pause adds the whole pause. The sum for the
+// window's periods is then clearly longer than the window itself.
 func (c *consumption) hasResumed(w windowSpan) bool {
 	interval, _ := c.commitIntervals()
-	return interval > 0 && sum(c.progress.seconds[:w.periods]) > w.seconds()+max(3*interval, recentCommitAge).Seconds()
+	return interval > 0 && sum(c.commitHistory.advanceSeconds[:w.periods]) > w.seconds()+max(3*interval, recentCommitAge).Seconds()
 }
 
 // estimateFromOneCommit handles a group without members that has been seen to commit once. A single commit may be an offset
@@ -138,9 +142,9 @@ func (c *consumption) hasResumed(w windowSpan) bool {
 // that it had also committed shortly before. overdue means that the next commit has taken too long.
 func (c *consumption) estimateFromOneCommit(overdue bool, w windowSpan, written throughput) readEstimate {
 	switch {
-	case overdue, w.to.since(c.progress.committedAt[0]) > longestCommitInterval:
+	case overdue, w.to.since(c.commitHistory.committedAt[0]) > longestCommitInterval:
 		return readEstimate{}
-	case c.progress.lastAdvance == 0 || float64(c.firstLag) > written.records*recentCommitAge.Seconds():
+	case c.commitHistory.lastAdvance == 0 || float64(c.firstLag) > written.records*recentCommitAge.Seconds():
 		return readEstimate{blindSpotReason: RareCommits}
 	}
 	return readEstimate{written, true, RareCommits}
@@ -149,15 +153,15 @@ func (c *consumption) estimateFromOneCommit(overdue bool, w windowSpan, written 
 // commitRate returns how many offsets per second a consumer reads, judging by its commits. It is for consumers that are not
 // keeping up with the end of the log.
 func (c *consumption) commitRate(w windowSpan) float64 {
-	commits := c.progress
-	offsets, seconds := sum(commits.offsets[:w.periods]), sum(commits.seconds[:w.periods])
+	history := c.commitHistory
+	offsets, seconds := sum(history.offsetsAdvanced[:w.periods]), sum(history.advanceSeconds[:w.periods])
 	switch caughtUp := c.lag() <= maxTransactionMarkers; {
-	case seconds == 0 && commits.committedAt[1] != 0: // it commits less often than once in a window
-		return float64(commits.lastAdvance) / commits.committedAt[0].since(commits.committedAt[1]).Seconds()
-	case seconds == 0, c.hasResumed(w), commits.committedAt[1] == 0 && seconds > max(w.seconds(), stalledAfter.Seconds()):
+	case seconds == 0 && history.committedAt[1] != 0: // it commits less often than once in a window
+		return float64(history.lastAdvance) / history.committedAt[0].since(history.committedAt[1]).Seconds()
+	case seconds == 0, c.hasResumed(w), history.committedAt[1] == 0 && seconds > max(w.seconds(), stalledAfter.Seconds()):
 		return offsets / w.seconds()
 	case caughtUp:
-		seconds += w.to.since(commits.committedAt[0]).Seconds()
+		seconds += w.to.since(history.committedAt[0]).Seconds()
 	}
 	return offsets / seconds
 }
@@ -174,8 +178,8 @@ func (p *partition) estimateFromRecordRate(records float64, written throughput) 
 	}
 	newRecordSize := written.bytes / max(written.records, math.SmallestNonzeroFloat32)
 	size := newRecordSize
-	if retained := p.last.endOffset - p.last.startOffset; retained > 0 {
-		size = float64(p.last.bytes) / float64(retained)
+	if retained := p.lastLogState.endOffset - p.lastLogState.startOffset; retained > 0 {
+		size = float64(p.lastLogState.bytes) / float64(retained)
 	}
 	read := readEstimate{throughput: throughput{records * size, records}}
 	if size == 0 || p.isCompacted() || newRecordSize > 0 && math.Abs(newRecordSize/size-1) > sizeTolerance {

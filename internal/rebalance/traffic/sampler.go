@@ -37,10 +37,11 @@ type Sampler struct {
 
 	topics     map[string]*topic
 	partitions map[observed.TopicPartition]*partition
-	// ledByRunningBroker has all running brokers, with the partitions that they lead.
-	ledByRunningBroker map[int32][]*partition
-	groups             map[string]*group
-	hiddenTopics       []string
+	// runningBrokers has an entry for every running broker, even for one that leads nothing. The value lists the partitions
+	// that the broker leads.
+	runningBrokers map[int32][]*partition
+	groups         map[string]*group
+	hiddenTopics   []string
 	// sampleErrByBroker and groupErrors have the brokers whose last request for logs or for groups failed.
 	sampleErrByBroker, groupErrors map[int32]error
 	// ignoredGroup is the name of one consumer group that was ignored because the limit maxGroups was reached. It is empty
@@ -159,8 +160,8 @@ func (s *Sampler) advanceWindow(at time.Time) {
 	tooOld := at.Add(-s.window - sampleGracePeriod)
 	for _, p := range s.partitions {
 		p.firstSampledAt = cmp.Or(p.firstSampledAt, now)
-		if p.last.at.Before(tooOld) {
-			p.last.at = time.Time{}
+		if p.lastLogState.at.Before(tooOld) {
+			p.lastLogState.at = time.Time{}
 		}
 	}
 }
@@ -176,9 +177,9 @@ func (s *Sampler) startPeriod() {
 	}
 	for _, g := range s.groups {
 		for _, r := range g.partitions {
-			if r.progress != nil {
-				pushFront(r.progress.offsets[:], 0)
-				pushFront(r.progress.seconds[:], 0)
+			if r.commitHistory != nil {
+				pushFront(r.commitHistory.offsetsAdvanced[:], 0)
+				pushFront(r.commitHistory.advanceSeconds[:], 0)
 			}
 		}
 	}
@@ -197,7 +198,7 @@ func (s *Sampler) addLogs(samples map[int32]brokerSample) {
 				s.lastSampleIncomplete = true
 				continue
 			}
-			p := s.ledByRunningBroker[broker][i]
+			p := s.runningBrokers[broker][i]
 			p.add(state, p.isCompacted())
 		}
 	}
@@ -241,11 +242,12 @@ func (p *partition) writtenIn(w windowSpan, blindSpots affectedNamesByReason) (w
 	case sizeUnknown:
 		reason = UnknownRecordSize
 	}
-	blindSpots.addIfBytesInUncertain(p, bytes > 0, sizeUnknown)
+	blindSpots.addIfWriteRateIsUncertain(p, bytes > 0, sizeUnknown)
 	return throughput{bytes / seconds, sum(p.recordCounts[:w.periods]) / seconds}, reason
 }
 
-// hasRateDespite reports whether writtenIn found a rate at all, given the blind spot reason that it returned.
-func hasRateDespite(reason string) bool {
+// isRateKnown takes the blind spot reason that writtenIn returned, and reports whether the write rate was measured. Two
+// reasons mean that there is no rate at all. Any other reason only means that the rate may be inaccurate.
+func isRateKnown(reason string) bool {
 	return reason != NewPartitions && reason != UnmeasuredPartitions
 }

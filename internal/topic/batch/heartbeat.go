@@ -8,8 +8,9 @@ import (
 	"k8s.io/utils/clock"
 )
 
-// Heartbeat tells a liveness check whether a worker goroutine is stuck. The worker calls Beat whenever it makes progress, and
-// Wait, which only marks it as idle, before it waits for work. Waiting counts as alive, however long it takes.
+// Heartbeat tells a liveness check whether a worker goroutine is stuck. The worker is either working or idle. Beat marks it as
+// working and records progress. Wait marks it as idle and returns at once; the worker calls Wait just before it blocks to wait
+// for work. An idle worker always counts as alive.
 type Heartbeat struct {
 	clock clock.PassiveClock
 

@@ -126,7 +126,8 @@ func (q *Queue[K]) take(maxSize int) Batch[K] {
 		b.Locks = append(b.Locks, lock)
 	}
 	if len(b.Keys) > 0 {
-		// Report how many keys have become blocked since the last batch, and how many keys remain in the queue.
+		// b.SetAside is the number of keys that have become blocked since the last batch. b.Left is the number of keys that
+		// remain in the queue.
 		b.SetAside, q.blockedCount = q.blockedCount, 0
 		b.Left = q.len()
 	}

@@ -54,16 +54,16 @@ func (c Cluster) CurrentValues(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// Update changes nothing itself: it predicts the config values of a topic before and after its resource is updated from old,
-// which may be nil, to t. present has the topic's current values. For a config that the update does not affect, before and after
-// are equal.
+// Update predicts the effect of an update of a KafkaTopic: it returns the topic's config values before and after that update.
+// old is the resource before the update, and may be nil. t is the resource after the update. currentValues are the values that
+// the topic has now. For a config that the update does not affect, before and after are equal.
 //
 // If the cluster's default changes at the same time, a config that stays inherited has the new default in both results, because
 // the Kafka resource causes that change, and this update does not.
-func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
-	present, desired := withCache(present), withCache(c.Of(t))
+func (c Cluster) Update(currentValues Values, old, t *apiv1.KafkaTopic) (before, after Values) {
+	currentValues, desired := withCache(currentValues), withCache(c.Of(t))
 	before = func(config string) Value {
-		current := present(config)
+		current := currentValues(config)
 		if wanted := desired(config); current.Source == Inherited && wanted.Source == Inherited && wanted.Known {
 			return wanted
 		}
@@ -75,8 +75,8 @@ func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after
 		// A config that the spec does not set is normally reset to the default. The reset is skipped in three cases:
 		//   - The config is already inherited.
 		//   - The config controls tiered storage, which Sluice never resets (NeverReset).
-		//   - The update removes the annotation that told Sluice to keep the config. Sluice restores the annotation
-		//     (WillRestoreToAnnotation).
+		//   - The update removes the whole annotation sluice.dev/unmanaged-config or sluice.dev/kept-config, which listed
+		//     the config. Sluice then adds the config's name to an annotation again (WillRestoreToAnnotation).
 		skipsReset := current.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) ||
 			c.Operator != Strimzi && topicplan.WillRestoreToAnnotation(old, t, config)
 		if wanted.Source == Unmanaged || isInvalid || wanted.Source == Inherited && skipsReset {

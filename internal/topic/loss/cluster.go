@@ -20,11 +20,13 @@ type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	// ListedPartitions returns the partitions of all topics as Kafka's metadata lists them, without their reassignments.
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
-	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
+	TopicConfigs(ctx context.Context, topics []string, configNames ...string) (map[string]observed.Value[observed.TopicConfigs], error)
 	DefaultsReader
 	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
-	// HiddenPattern returns the topic name pattern of an ACL whose topics the user may not describe, or "" if there is none.
+	// HiddenPattern finds out whether Kafka hides topics from this client's user, who may lack DESCRIBE on them. It tries the
+	// topic name patterns in the ACLs of all users, and returns a pattern that matches hidden topics, such as "pay*". If the
+	// user may describe every topic, it returns "".
 	HiddenPattern(ctx context.Context) (string, error)
 	observed.GroupReader
 }

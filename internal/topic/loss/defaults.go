@@ -22,9 +22,9 @@ type DefaultsReader interface {
 // result has one element for each group of brokers with the same defaults, and is never empty. fallback supplies the defaults
 // that a broker does not report. The error says why the result may be incomplete.
 //
-// The defaults come from the brokers' configs, although reading those needs a permission on the cluster. A topic's description
-// needs no such permission, and also lists the broker configs behind each topic config (its synonyms). But Kafka omits
-// log.retention.hours from that list (ConfigHelper.configSynonyms).
+// ReadDefaults reads the brokers' configs, which needs a permission on the cluster. Describing a topic instead would need no
+// such permission, but would not give all defaults: Kafka omits log.retention.hours from the broker configs (synonyms) that it
+// lists for a topic config (ConfigHelper.configSynonyms).
 func ReadDefaults(ctx context.Context, reader DefaultsReader, fallback effective.Values) (effective.DefaultsByBrokerGroup, error) {
 	var names []string
 	for _, config := range CleanupConfigNames {

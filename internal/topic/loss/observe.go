@@ -190,6 +190,7 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 		groups, _ := groupsByBroker[id].Get()
 		err = cmp.Or(err, groupsByBroker[id].Err())
 		for i := range groups {
+			// Ask EachGroup to also fetch the start offsets of share groups, which it skips by default.
 			groups[i].ShareOffsetsRequested = true
 		}
 		for g := range observed.EachGroup(ctx, c.admin, id, groups) {

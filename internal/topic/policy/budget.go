@@ -36,10 +36,10 @@ func (p *Policy) BudgetShareOf(t *apiv1.KafkaTopic) BudgetShare {
 	if p.partitionBudget == nil || t == nil || !p.appliesTo(t) {
 		return BudgetShare{}
 	}
-	return chargeOf(t, t.Status)
+	return shareOf(t, t.Status)
 }
 
-func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) BudgetShare {
+func shareOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) BudgetShare {
 	c := BudgetShare{Partitions: min(max(ptr.Deref(t.Spec.Partitions, 0), status.Partitions, 1), math.MaxInt32)}
 	// A resource whose spec and status name different topics may come to manage either one.
 	if cluster, name := t.Labels[apiv1.LabelCluster], t.EffectiveName(); cluster != "" && cmp.Or(status.TopicName, name) == name {
@@ -48,40 +48,40 @@ func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) BudgetShare {
 	return c
 }
 
-// Ledger adds up the charges of one namespace under one policy. If several resources name the same topic, only the highest of
-// their charges counts: resources with 6 and 12 partitions add 12 to the total. The zero Ledger is empty.
+// Ledger adds up the shares of one namespace under one policy. If several resources name the same topic, only the highest of
+// their shares counts: resources with 6 and 12 partitions add 12 to the total. The zero Ledger is empty.
 type Ledger struct {
 	total int64
-	// charges maps the name of each resource to its charge. resources maps each BudgetShare.Topic to the names of its resources.
-	charges   map[string]BudgetShare
+	// shares maps the name of each resource to its share. resources maps each BudgetShare.Topic to the names of its resources.
+	shares    map[string]BudgetShare
 	resources map[string][]string
 }
 
-// Set replaces the charge of a resource. The zero BudgetShare removes the resource.
+// Set replaces the share of a resource. The zero BudgetShare removes the resource.
 func (l *Ledger) Set(resource string, c BudgetShare) {
-	old := l.charges[resource]
+	old := l.shares[resource]
 	if c == old {
 		return
 	}
-	if l.charges == nil {
-		l.charges, l.resources = map[string]BudgetShare{}, map[string][]string{}
+	if l.shares == nil {
+		l.shares, l.resources = map[string]BudgetShare{}, map[string][]string{}
 	}
 	l.total += l.addedBy(resource, c) - l.addedBy(resource, old)
-	delete(l.charges, resource)
+	delete(l.shares, resource)
 	l.resources[old.Topic] = slices.DeleteFunc(l.resources[old.Topic], func(r string) bool { return r == resource })
 	if len(l.resources[old.Topic]) == 0 {
 		delete(l.resources, old.Topic)
 	}
 	if c != (BudgetShare{}) {
-		l.charges[resource] = c
+		l.shares[resource] = c
 	}
 	if c.Topic != "" {
 		l.resources[c.Topic] = append(l.resources[c.Topic], resource)
 	}
 }
 
-// Empty reports whether no resource is charged.
-func (l *Ledger) Empty() bool { return len(l.charges) == 0 }
+// Empty reports whether no resource has a share.
+func (l *Ledger) Empty() bool { return len(l.shares) == 0 }
 
 // Usage is how much of a namespace's partition budget is used by all resources except the resource that is being checked.
 type Usage struct {
@@ -96,21 +96,21 @@ func (l *Ledger) Without(resource, topic string) Usage {
 	if l == nil {
 		return Usage{}
 	}
-	sameTopic := l.highestCharge(topic, resource)
-	return Usage{SameTopic: sameTopic, OtherTopics: l.total - l.addedBy(resource, l.charges[resource]) - sameTopic}
+	sameTopic := l.highestShare(topic, resource)
+	return Usage{SameTopic: sameTopic, OtherTopics: l.total - l.addedBy(resource, l.shares[resource]) - sameTopic}
 }
 
-// addedBy returns how much a resource's charge adds to the total. A charge of 12 adds only 6 if another resource is already
-// charged 6 for the same topic.
+// addedBy returns how much a resource's share adds to the total. A share of 12 adds only 6 if another resource already
+// has a share of 6 for the same topic.
 func (l *Ledger) addedBy(resource string, c BudgetShare) int64 {
-	return max(c.Partitions-l.highestCharge(c.Topic, resource), 0)
+	return max(c.Partitions-l.highestShare(c.Topic, resource), 0)
 }
 
-// highestCharge returns the highest charge among the resources of a topic, ignoring the resource named except.
-func (l *Ledger) highestCharge(topic, except string) (partitions int64) {
+// highestShare returns the highest share among the resources of a topic, ignoring the resource named except.
+func (l *Ledger) highestShare(topic, except string) (partitions int64) {
 	for _, resource := range l.resources[topic] {
 		if resource != except {
-			partitions = max(partitions, l.charges[resource].Partitions)
+			partitions = max(partitions, l.shares[resource].Partitions)
 		}
 	}
 	return partitions
@@ -126,9 +126,9 @@ func (c *checker) checkBudget() {
 	if c.policy.partitionBudget == nil {
 		return
 	}
-	charge := chargeOf(c.topic, c.Status)
-	used := c.partitionsOfOthers(charge)
-	budget, requested, otherTopics := *c.policy.partitionBudget, charge.Partitions, used.OtherTopics
+	share := shareOf(c.topic, c.Status)
+	used := c.partitionsOfOthers(share)
+	budget, requested, otherTopics := *c.policy.partitionBudget, share.Partitions, used.OtherTopics
 	// A new resource may take over the partitions that are already counted for its topic, even if the namespace is over its
 	// budget, because the total does not grow.
 	available := max(budget-otherTopics, used.SameTopic)

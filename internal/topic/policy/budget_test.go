@@ -44,7 +44,7 @@ func TestPartitionBudgetAssumesNoSharedTopicIfTheTopicNameWasEdited(t *testing.T
 	t.Parallel()
 	topic := &apiv1.KafkaTopic{}
 	topic.Name, topic.Labels = "new", map[string]string{apiv1.LabelCluster: "c"}
-	if c := chargeOf(topic, apiv1.KafkaTopicStatus{TopicName: "old"}); c.Topic != "" {
+	if c := shareOf(topic, apiv1.KafkaTopicStatus{TopicName: "old"}); c.Topic != "" {
 		t.Errorf("got %+v", c)
 	}
 }

@@ -203,6 +203,8 @@ func (c *checker) checkCount(aspect Aspect, b *bound, countInSpec *int64, countI
 	case countInSpec != nil:
 		c.checkBound(aspect, b, effective.Value{Text: strconv.FormatInt(*countInSpec, 10), Known: true, Source: effective.Own})
 	case countInKafka > 0:
+		// The spec has no count, so the topic keeps the count that it has in Kafka. The source effective.Unmanaged means only
+		// that, and does not imply an annotation.
 		c.checkBound(aspect, b, effective.Value{Text: strconv.FormatInt(countInKafka, 10), Known: true, Source: effective.Unmanaged})
 	default:
 		c.checkBound(aspect, b, effective.DefaultCount(c.Kafka, brokerConfig))

@@ -66,8 +66,8 @@ type ActionInput struct {
 	// Moved reports whether the resource came from another Kafka cluster and has managed no topic in this cluster yet. Its
 	// status and finalizer then refer to the other cluster.
 	Moved bool
-	// Claims lists the KafkaTopics that compete for the topic: each managed resource that names the same Kafka topic, including
-	// Topic itself.
+	// Claims has one entry for each KafkaTopic that claims the topic, that is, competes to manage it. These are all managed
+	// resources that name the same Kafka topic, including Topic itself.
 	Claims []Claim
 	// ProtectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic, or nil. It is Topic
 	// itself if Topic has the annotation. Otherwise it can be any resource that names the same topic, even an unmanaged one.

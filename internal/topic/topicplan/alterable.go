@@ -47,8 +47,8 @@ const (
 	AlterableNone = "NONE"
 )
 
-// OfEntry returns a copy that records where the list comes from: the named entry of the Helm chart's externalClusters. That
-// affects only messages.
+// OfEntry returns a copy of a that is labeled with the name of an external cluster, which is an entry in the Helm chart's
+// externalClusters. The copy allows the same configs. The label only lets messages say where the list is configured.
 func (a Alterable) OfEntry(name string) Alterable {
 	a.externalCluster = name
 	return a

@@ -67,8 +67,9 @@ func (a *Alteration) DropIfOptional(recent *RecentWrites, now time.Time) bool {
 		return false
 	}
 	for _, op := range a.Next() {
-		// diff has the refused change and the value that Kafka shows. Report it as a warning instead of a problem.
-		diff := a.plan.optionalOps[op.Name]
+		// diff has the refused change and the value that Kafka shows. Add a warning about this difference to the plan, and
+		// remove the plan's problem about it, because a problem would keep the topic from being ready.
+		diff := a.plan.optionalDiffs[op.Name]
 		if warning := diff.warning(); !slices.Contains(a.plan.Warnings, warning) {
 			a.plan.Warnings = append(a.plan.Warnings, warning)
 		}
@@ -104,7 +105,7 @@ func (a *Alteration) Refused() (heldBack []ConfigOp) {
 // Required returns the changes in ops that must succeed for the topic to be ready.
 func (p *Plan) Required(ops []ConfigOp) []ConfigOp {
 	return slices.DeleteFunc(slices.Clone(ops), func(op ConfigOp) bool {
-		_, optional := p.optionalOps[op.Name]
+		_, optional := p.optionalDiffs[op.Name]
 		return optional
 	})
 }
@@ -135,7 +136,7 @@ func (p *Plan) splitOps(ops []ConfigOp) [][]ConfigOp {
 		requests = append(requests, required)
 	}
 	for _, op := range retention {
-		if _, optional := p.optionalOps[op.Name]; optional {
+		if _, optional := p.optionalDiffs[op.Name]; optional {
 			requests = append(requests, []ConfigOp{op})
 		}
 	}

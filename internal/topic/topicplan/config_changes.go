@@ -12,7 +12,8 @@ import (
 // another value. So that Sluice does not rewrite such a config forever, it remembers its last write of each config (Write), and
 // counts the ineffective writes, after which Kafka still showed another value.
 
-// decideConfig adds the config changes of an existing topic to the plan, with their warnings and problems.
+// decideConfig adds the config changes of an existing topic to the plan, with their warnings and problems. desired has the
+// resource's spec, and also some facts from its current status.
 func decideConfig(p *Plan, desired Desired, observed *Observed, recent RecentWrites, now time.Time) {
 	for name, write := range recent.Writes {
 		if write.MayBePropagating(now) {
@@ -81,9 +82,11 @@ func decideMatchingConfig(p *Plan, d difference, lastWrite Write) {
 func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Write, now time.Time) {
 	name, warning := d.op.Name, d.warning()
 	switch {
+	// Sluice has already written this change, but Kafka has never shown the written value (SeenInKafka), so the write counts
+	// as ineffective. If Kafka had shown the value, the write would have worked, and another client changed the config later.
 	case lastWrite.matches(d.op) && !lastWrite.SeenInKafka:
 		lastWrite = lastWrite.withIneffectiveResult(d)
-	case desired.hasWarning(warning):
+	case desired.statusHasWarning(warning):
 		// The status already warns that writes do not remove this difference. Sluice found that out before it restarted, or
 		// before the resource last changed. The write is backdated, so that it is tried once more right away.
 		lastWrite = d.asIneffectiveWrite(now.Add(-longestRetry))
@@ -104,10 +107,10 @@ func decideDifferingConfig(p *Plan, desired Desired, d difference, lastWrite Wri
 	}
 	p.Ops = append(p.Ops, d.op)
 	if lastWrite.isKnownIneffective() || d.isRefusalTolerable(desired) {
-		if p.optionalOps == nil {
-			p.optionalOps = map[string]difference{}
+		if p.optionalDiffs == nil {
+			p.optionalDiffs = map[string]difference{}
 		}
-		p.optionalOps[name] = d
+		p.optionalDiffs[name] = d
 	}
 }
 
@@ -120,7 +123,7 @@ func (d difference) isRefusalTolerable(desired Desired) bool {
 	case !d.shownByKafka:
 		// If the status shows that Kafka has already accepted all configs of this spec, the config is no mistake. Redpanda, for
 		// example, accepts some configs only at creation.
-		return desired.configsAccepted
+		return desired.statusSaysConfigsAccepted
 	default:
 		return d.current.ReadOnly && !DecidesRetention(d.op.Name)
 	}

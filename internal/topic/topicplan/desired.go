@@ -37,14 +37,14 @@ type Desired struct {
 	// creationProblems has the problems with configs that would be in Initial, but are invalid. They matter only when the topic is
 	// created.
 	creationProblems []Problem
-	// conditions are the resource's status conditions. configsAccepted is set if they show that Kafka has accepted every config
-	// of this generation.
-	conditions      []apiv1.Condition
-	configsAccepted bool
+	// conditions are the resource's status conditions. statusSaysConfigsAccepted is set if they show that Kafka has accepted
+	// every config of this generation.
+	conditions                []apiv1.Condition
+	statusSaysConfigsAccepted bool
 }
 
-// hasWarning reports whether the status has this warning.
-func (d Desired) hasWarning(p Problem) bool { return hasWarning(d.conditions, p) }
+// statusHasWarning reports whether the status has this warning.
+func (d Desired) statusHasWarning(p Problem) bool { return hasWarning(d.conditions, p) }
 
 // AtCreation returns all configs with which the topic is created.
 func (d Desired) AtCreation() map[string]string {
@@ -70,7 +70,7 @@ func DesiredReusingMap(emptyMap map[string]string, t *apiv1.KafkaTopic, alterabl
 		// ClaimedName is status.topicName, or the name that the spec asks for if the resource manages no topic yet.
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
 		Config: emptyMap, scope: configScopeOf(t, alterable),
-		conditions: t.Status.Conditions, configsAccepted: AllConfigsApplied(t),
+		conditions: t.Status.Conditions, statusSaysConfigsAccepted: AllConfigsApplied(t),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {

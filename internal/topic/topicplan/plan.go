@@ -12,7 +12,8 @@ import (
 // DecideReplicas. observed is nil if Kafka reported that the topic does not exist. recent has Sluice's own latest writes to the
 // topic, which the brokers may not show yet.
 func Decide(desired Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
-	if why := describeStaleness(observed, recent, now); why != "" {
+	// The observation is stale if it does not show that Sluice has just created or deleted the topic, or added partitions.
+	if why := describeUnseenTopicWrite(observed, recent, now); why != "" {
 		return Plan{StaleReason: why, EarlierWrites: recent.Writes}
 	}
 	if observed == nil && desired.Internal {
@@ -21,7 +22,8 @@ func Decide(desired Desired, observed *Observed, recent RecentWrites, now time.T
 	if observed == nil {
 		return Plan{Create: len(desired.creationProblems) == 0, Problems: desired.creationProblems, Warnings: Warnings(desired, nil)}
 	}
-	if why := recent.Writes.describeFirstUnobserved(observed, now); why != "" {
+	// The observation is also stale if it does not show a config that Sluice has just written.
+	if why := recent.Writes.describeUnseenConfigWrite(observed, now); why != "" {
 		return Plan{StaleReason: why, EarlierWrites: recent.Writes}
 	}
 	var p Plan
@@ -53,9 +55,9 @@ type Plan struct {
 	// StaleReason is a message if the observed state does not show one of Sluice's recent writes yet. Nothing else is planned then.
 	StaleReason string
 
-	// optionalOps has, by config name, the Ops that the topic can be ready without. If Kafka refuses one, that is only a
-	// warning.
-	optionalOps map[string]difference
+	// optionalDiffs has an entry, by config name, for each change in Ops that the topic can be ready without. The entry has
+	// the change and the value that Kafka currently shows. If Kafka refuses such a change, that is only a warning.
+	optionalDiffs map[string]difference
 }
 
 // Empty reports whether nothing has to be changed in Kafka.

@@ -21,14 +21,17 @@ const MaxPropagationDelay = 30 * time.Second
 
 // RecentWrites are Sluice's writes to one topic that may not be observable yet: a broker answers from its own copy of the
 // metadata, which lags behind the KRaft controller's (KIP-500).
+//
+// There are two main kinds of write. A topic write creates the topic, deletes it, or adds partitions; the fields At, Deleted,
+// ID and Partitions describe the last topic write. A config write sets or deletes one config; the field Writes has those.
 type RecentWrites struct {
-	// At is when the topic was last created, deleted, or given more partitions.
+	// At is the time of the last topic write.
 	At time.Time
-	// Deleted reports whether that last write was a deletion.
+	// Deleted reports whether the last topic write was a deletion.
 	Deleted bool
-	// ID is the ID of the topic that this write affected, if it is known.
+	// ID is the ID of the topic that the last topic write affected, if it is known.
 	ID string
-	// Partitions is the topic's partition count after that write.
+	// Partitions is the topic's partition count after the last topic write.
 	Partitions int32
 	// PartitionCountAtRefusal is the partition count that the topic had when Kafka refused to add partitions, and
 	// AddPartitionsError is Kafka's error message. They are zero and empty if there was no refusal.
@@ -36,7 +39,8 @@ type RecentWrites struct {
 	AddPartitionsError      string
 	// AlreadyExistsError is Kafka's error message if it refused to create the topic because the topic already exists.
 	AlreadyExistsError string
-	// Writes has the config writes that are recent, or whose values Kafka does not show.
+	// Writes has the last config write for each config name. An entry is needed while the write is recent, or while Kafka does
+	// not show the written value.
 	Writes Writes
 	// StartedReplicasChange is a replication factor change that started at ReplicasChangeStartedAt. It is kept until it appears in
 	// the resource's status.
@@ -105,9 +109,12 @@ type Write struct {
 	// Refused is set if Kafka refused the write. It is recorded only for a write that sets a config to the value which the
 	// topic already inherits (Plan.ExplicitDefaultOps).
 	Refused bool
-	// SeenInKafka is set once Kafka has shown the written value. A different value after that was written by another client.
+	// SeenInKafka is set once the write has succeeded visibly: Kafka has shown the written value. A different value after that
+	// was written by another client.
 	SeenInKafka bool
-	// ResultKnown is set once the result of the write is known. ValueAfterWrite is the value that Kafka showed after the write.
+	// ResultKnown is set once Sluice has concluded that the write had no effect, and has stopped waiting for the brokers to
+	// show it. A successful write sets SeenInKafka instead. ValueAfterWrite is the value that Kafka showed after the
+	// ineffective write.
 	ResultKnown     bool
 	ValueAfterWrite string
 	// IneffectiveCount counts the consecutive writes that had no effect: Kafka accepted them, but then showed ValueAfterWrite
@@ -166,10 +173,10 @@ func (w Write) isReflectedIn(o Option, shown bool) bool {
 	return shown && o.Type.Same(w.Value, o.Value)
 }
 
-// describeFirstUnobserved returns a message about the first recent config write that Kafka does not show yet, or "". It
+// describeUnseenConfigWrite returns a message about the first recent config write that Kafka does not show yet, or "". It
 // includes writes whose values are no longer desired: if a user reverts a change, a stale observation would match the spec, and
 // the revert would wrongly be skipped.
-func (writes Writes) describeFirstUnobserved(observed *Observed, now time.Time) string {
+func (writes Writes) describeUnseenConfigWrite(observed *Observed, now time.Time) string {
 	if len(writes) == 0 {
 		return "" // the common case, which needs no allocation
 	}
@@ -187,8 +194,9 @@ func (w Write) matches(op ConfigOp) bool {
 	return !w.At.IsZero() && w.Delete == op.Delete && w.Value == op.Value
 }
 
-// describeStaleness returns a message if the observation contradicts a recent creation, growth or deletion, and otherwise "".
-func describeStaleness(observed *Observed, recent RecentWrites, now time.Time) string {
+// describeUnseenTopicWrite returns a message if the observation does not show the last topic write (a creation, a deletion or added
+// partitions) although that write is recent. Otherwise it returns "".
+func describeUnseenTopicWrite(observed *Observed, recent RecentWrites, now time.Time) string {
 	if recent.At.IsZero() || now.Sub(recent.At) >= MaxPropagationDelay {
 		return ""
 	}

@@ -40,12 +40,12 @@ func DecideReplicas(in ReplicasInput) ReplicasPlan {
 const (
 	// ChangePending is a change that has not been started yet.
 	ChangePending = "pending"
-	// ChangeOngoing is a change in progress. The status has the ID of its session.
+	// ChangeOngoing is a change that has been started. The status has the ID of its session.
 	ChangeOngoing = "ongoing"
 )
 
-// ReplicasChangeSessionID returns the session ID of a change in progress; empty if there is none. The ID can be empty for an ongoing change
-// too, if another operator, such as Strimzi's, wrote the status.
+// ReplicasChangeSessionID returns the session ID of an ongoing change. If change is nil or is not ongoing, it returns "". An
+// ongoing change can lack an ID too, if another operator, such as Strimzi's, wrote the status.
 func ReplicasChangeSessionID(change *apiv1.ReplicasChange) string {
 	if change == nil || change.State != ChangeOngoing {
 		return ""
@@ -70,9 +70,9 @@ type ReplicasInput struct {
 	// HasEngine reports whether the cluster has an engine. If it has none, NoEngineMessage explains that to the user.
 	HasEngine       bool
 	NoEngineMessage string
-	// Progress is the engine's progress on the change in Current. The caller must ask for it before describing the topic, so that
-	// Observed already shows the result of a finished change. Progress is nil if it is unknown, and Fault may then have the error
-	// message.
+	// Progress is the engine's progress on the change in Current. The caller must ask for it before describing the topic, so
+	// that Observed already shows the result of a finished change. If the progress is unknown, Progress is nil. Fault may then
+	// have the message of the error that occurred when the caller asked the engine for the progress.
 	Progress *replicationfactor.Progress
 	Fault    string
 }
@@ -245,7 +245,7 @@ func replicasNotListedWarning(desired Desired, observed *Observed) []Problem {
 		"spec.replicas: this Kafka does not show replicas, so it is not known how many the topic has. Remove the field"}}
 }
 
-// Unfinished returns the condition for an unfinished change. A change in progress is a warning, and the topic stays ready, as
+// Unfinished returns the condition for an unfinished change. An ongoing change is a warning, and the topic stays ready, as
 // with Strimzi. A change that cannot start is a problem.
 func (p ReplicasPlan) Unfinished() (problem, warning *Problem) {
 	switch c := p.Next; {

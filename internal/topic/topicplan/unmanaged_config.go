@@ -15,7 +15,7 @@ import (
 // name. A config in sluice.dev/unmanaged-config is never changed. A config in sluice.dev/kept-config is never reset, but
 // spec.config can still set it. This file reads and extends these annotations, and builds the status warnings about them.
 
-// UnmanagedOptions returns the names of the configs that Sluice does not change because the annotation
+// UnmanagedOptions returns the names of the topic configs ("options") that Sluice does not change because the annotation
 // sluice.dev/unmanaged-config lists them. The names are sorted and in lower case.
 func UnmanagedOptions(t *apiv1.KafkaTopic) []string {
 	return slices.Sorted(maps.Keys(parseConfigNames(t.Annotations[apiv1.AnnotationUnmanagedConfig])))
@@ -128,8 +128,9 @@ func AnnotationForPreservedConfigs(t *apiv1.KafkaTopic) string {
 	return apiv1.AnnotationUnmanagedConfig
 }
 
-// PreserveExtraConfigs preserves the configs that are set on the topic but missing from spec.config, because the user has not agreed to
-// reset them. It updates d as if the annotation already listed these configs, and returns their names, which the caller adds to it.
+// PreserveExtraConfigs preserves the configs that are set on the topic but missing from spec.config, because the user has not
+// agreed to reset them. The method updates d as if the given annotation already listed these configs. The caller must add the
+// returned config names to that annotation.
 func (d *Desired) PreserveExtraConfigs(observed *Observed, annotation string) ConfigsToPreserve {
 	names := d.configsToRemove(observed)
 	slices.Sort(names)

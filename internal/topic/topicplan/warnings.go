@@ -10,6 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// This file builds the warnings in the status of a KafkaTopic. In messages and in names such as Observed.Options and
+// UnmanagedOptions, "option" is another word for a topic config.
+
 // maxNamesInMessage is the most names that a condition's message lists.
 const maxNamesInMessage = 20
 
