@@ -58,10 +58,12 @@ func (b *budgetTracker) usageIn(ctx context.Context, namespace string) (policy.U
 	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
 		return nil, errors.New("the partitions of the stored topics have not been counted yet")
 	}
-	return func(p *policy.Policy, resource, topic string) policy.Usage {
+	return func(p *policy.Policy, resourceName, clusterAndTopicName string) policy.Usage {
 		b.mu.RLock()
 		defer b.mu.RUnlock()
-		return b.ledgers[budgetKey{p, namespace}].Without(resource, topic)
+		// Without returns the usage of the budget by all KafkaTopics except the one named resourceName. clusterAndTopicName is
+		// that resource's topic in Kafka, as "cluster/name", so that a topic counts only once if several resources name it.
+		return b.ledgers[budgetKey{p, namespace}].Without(resourceName, clusterAndTopicName)
 	}, nil
 }
 
@@ -83,14 +85,14 @@ func (b *budgetTracker) OnUpdate(before, after any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, p := range b.policies {
-		// The charge says how many partitions the KafkaTopic counts against the budget of p. It is zero for nil.
-		if charge := p.BudgetShareOf(topic); charge != p.BudgetShareOf(old) {
+		// The share says how many partitions the KafkaTopic counts against the budget of p. It is zero for nil.
+		if share := p.BudgetShareOf(topic); share != p.BudgetShareOf(old) {
 			resource := cmp.Or(topic, old)
 			key := budgetKey{p, resource.Namespace}
 			if b.ledgers[key] == nil {
 				b.ledgers[key] = &policy.Ledger{}
 			}
-			if b.ledgers[key].Set(resource.Name, charge); b.ledgers[key].Empty() {
+			if b.ledgers[key].Set(resource.Name, share); b.ledgers[key].Empty() {
 				delete(b.ledgers, key)
 			}
 		}

@@ -167,6 +167,7 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 		return related, nil
 	}
 	if c := s.externalCluster(t.Namespace, cluster); c != nil {
+		// c.ReplicasEngine is a bool: it says whether the cluster is configured to let Sluice reassign replicas.
 		related.External, related.MayMoveReplicas, related.AlterableConfigs, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 	}
 	for _, namespace := range namespaces {
@@ -209,8 +210,10 @@ func (s cacheSource) PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNod
 	return s.listPoolsByIndex(ctx, pool.Namespace, indexPoolPodPrefix, nodepool.PodPrefix(pool))
 }
 
-// Template implements validation.Source. It returns the named KafkaRebalance if that is a template for other rebalances.
-func (s cacheSource) Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
+// Template implements validation.Source. It returns the named KafkaRebalance if that is a template for other rebalances, and
+// otherwise nil. existenceIsKnown is always true, because the cache has all KafkaRebalances, so a template that it lacks does
+// not exist.
+func (s cacheSource) Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, existenceIsKnown bool, err error) {
 	template, err = get[apiv1.KafkaRebalance](ctx, s.reader, namespace, name)
 	if template == nil || !template.IsTemplate() {
 		return nil, true, err

@@ -18,6 +18,8 @@ import (
 func (v validator) ruleOptionsFor(ctx context.Context, object validation.Object) rule.Options {
 	opts := v.opts
 	k, ok := object.(*apiv1.Kafka)
+	// NoCertificatesReasonAndFix is a text for error messages that says why Sluice cannot get certificates, and how to fix
+	// that. If it is already set, certificates are turned off, so it does not matter whether cert-manager is installed.
 	if !ok || opts.NoCertificatesReasonAndFix != "" || !kafka.NeedsCertificates(k) {
 		return opts
 	}

@@ -75,7 +75,7 @@ type Cluster struct {
 	// ReplicasEngine is true if the cluster is configured with an engine that reassigns replicas. Only then may Sluice change
 	// the replication factor of its topics.
 	ReplicasEngine bool
-	// Alterable, if set, overrides Options.AlterableConfigs for this cluster.
+	// Alterable, if set, overrides Options.Alterable for this cluster.
 	Alterable *topicplan.Alterable
 }
 

@@ -183,7 +183,7 @@ func checkWithoutEffect(in input, e entry) string {
 var unknownValueRule = rule.Rule[input]{
 	Name:                   "annotation-value",
 	Summary:                "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
-	Kinds:                  slices.Concat(onKindsWithVolumes, onRebalance),
+	Kinds:                  slices.Concat(kindsWithVolumes, rebalanceKind),
 	ChecksPartialManifests: rule.IncludingPatches,
 	Check:                  warnForEachEntry(checkValue),
 }

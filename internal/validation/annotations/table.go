@@ -42,68 +42,69 @@ const (
 	kindNamespace = "namespace"
 )
 
+// These lists of resource kinds are the values for setting.kinds.
 var (
-	onKafka            = []string{apiv1.KindKafka}
-	onPool             = []string{apiv1.KindKafkaNodePool}
-	onTopic            = []string{apiv1.KindKafkaTopic}
-	onRebalance        = []string{apiv1.KindKafkaRebalance}
-	onKindsWithVolumes = []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2}
-	allKinds           = slices.Concat(onKindsWithVolumes, onTopic, onRebalance,
+	kafkaKind        = []string{apiv1.KindKafka}
+	poolKind         = []string{apiv1.KindKafkaNodePool}
+	topicKind        = []string{apiv1.KindKafkaTopic}
+	rebalanceKind    = []string{apiv1.KindKafkaRebalance}
+	kindsWithVolumes = []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2}
+	allKinds         = slices.Concat(kindsWithVolumes, topicKind, rebalanceKind,
 		[]string{apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser})
 )
 
 // settings has every key that users set for Sluice. The tests in test/settings try each key on every kind and in every way of
 // running a cluster, and require that the key has an effect or causes a warning.
 var settings = []setting{
-	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
-	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, explainNoEffect: warnIfTopicOperatorCannotBeChosen},
-	{key: apiv1.AnnotationSluiceRebalance, kinds: onKafka, explainNoEffect: warnIfSluiceRunsKafka(
+	{key: apiv1.AnnotationSluiceManaged, kinds: kafkaKind},
+	{key: apiv1.AnnotationSluiceTopics, kinds: kafkaKind, explainNoEffect: warnIfTopicOperatorCannotBeChosen},
+	{key: apiv1.AnnotationSluiceRebalance, kinds: kafkaKind, explainNoEffect: warnIfSluiceRunsKafka(
 		"Sluice runs this Kafka: remove this annotation, and choose when Sluice rebalances with " + apiv1.AnnotationAutoRebalance)},
-	{key: apiv1.AnnotationAutoRebalance, kinds: onKafka, explainNoEffect: warnIfAutoRebalanceCannotRun},
-	{key: apiv1.AnnotationRebalanceRequest, kinds: onKafka, explainNoEffect: warnUnlessSluiceMovesReplicas},
-	{key: apiv1.AnnotationRebalanceApprove, kinds: onKafka, explainNoEffect: warnUnlessSluiceMovesReplicas},
-	{key: apiv1.AnnotationReplicationThrottle, kinds: onKafka, explainNoEffect: warnUnlessSluiceMovesReplicas},
-	{key: apiv1.AnnotationTopicsListener, kinds: onKafka, explainNoEffect: warnUnlessSluiceConnects},
-	{key: apiv1.AnnotationTopicsCredentials, kinds: onKafka, explainNoEffect: warnUnlessSluiceConnects},
-	{key: apiv1.AnnotationDiskLimit, kinds: onKafka, explainNoEffect: warnUnlessSluicePlansReassignments},
-	{key: apiv1.AnnotationRebalanceEngine, kinds: onKafka, explainNoEffect: warnUnlessSluiceManagesTopics},
-	{key: apiv1.AnnotationEncryption, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka},
-	{key: apiv1.AnnotationExternalAccess, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
-	{key: apiv1.AnnotationBrokerMetrics, kinds: onKafka, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
-	{key: apiv1.AnnotationClusterIssuer, kinds: onKafka, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuer,
+	{key: apiv1.AnnotationAutoRebalance, kinds: kafkaKind, explainNoEffect: warnIfAutoRebalanceCannotRun},
+	{key: apiv1.AnnotationRebalanceRequest, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceMovesReplicas},
+	{key: apiv1.AnnotationRebalanceApprove, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceMovesReplicas},
+	{key: apiv1.AnnotationReplicationThrottle, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceMovesReplicas},
+	{key: apiv1.AnnotationTopicsListener, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceConnects},
+	{key: apiv1.AnnotationTopicsCredentials, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceConnects},
+	{key: apiv1.AnnotationDiskLimit, kinds: kafkaKind, explainNoEffect: warnUnlessSluicePlansReassignments},
+	{key: apiv1.AnnotationRebalanceEngine, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceManagesTopics},
+	{key: apiv1.AnnotationEncryption, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceRunsKafka},
+	{key: apiv1.AnnotationExternalAccess, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
+	{key: apiv1.AnnotationBrokerMetrics, kinds: kafkaKind, explainNoEffect: warnUnlessSluiceRunsKafka, allowedValues: []string{"true"}},
+	{key: apiv1.AnnotationClusterIssuer, kinds: kafkaKind, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuer,
 		"spec.clusterCa names the issuer: remove one of the two")},
-	{key: apiv1.AnnotationClusterIssuerCA, kinds: onKafka, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuerCA,
+	{key: apiv1.AnnotationClusterIssuerCA, kinds: kafkaKind, explainNoEffect: warnUnlessKeyAffectsIssuer(apiv1.AnnotationClusterIssuerCA,
 		"there is no issuer, or spec.clusterCa names its CA: remove it, or add "+apiv1.AnnotationClusterIssuer)},
-	{key: apiv1.AnnotationSkipScaleDownCheck, kinds: onKafka, allowedValues: rule.TrueOrFalse},
+	{key: apiv1.AnnotationSkipScaleDownCheck, kinds: kafkaKind, allowedValues: rule.TrueOrFalse},
 	// The rules in package kafka warn if the following annotations have no effect in a cluster.
-	{key: apiv1.AnnotationPauseRebalance, kinds: onKafka},
-	{key: apiv1.AnnotationCordon, kinds: onKafka},
-	{key: apiv1.AnnotationDemote, kinds: onKafka},
-	{key: apiv1.AnnotationKeepBalanced, kinds: onKafka},
-	{key: apiv1.AnnotationCruiseControlURL, kinds: onKafka},
-	{key: apiv1.AnnotationCruiseControlCredentials, kinds: onKafka},
+	{key: apiv1.AnnotationPauseRebalance, kinds: kafkaKind},
+	{key: apiv1.AnnotationCordon, kinds: kafkaKind},
+	{key: apiv1.AnnotationDemote, kinds: kafkaKind},
+	{key: apiv1.AnnotationKeepBalanced, kinds: kafkaKind},
+	{key: apiv1.AnnotationCruiseControlURL, kinds: kafkaKind},
+	{key: apiv1.AnnotationCruiseControlCredentials, kinds: kafkaKind},
 
-	{key: apiv1.AnnotationNextNodeIDs, kinds: onPool},
-	{key: apiv1.AnnotationRemoveNodeIDs, kinds: onPool},
+	{key: apiv1.AnnotationNextNodeIDs, kinds: poolKind},
+	{key: apiv1.AnnotationRemoveNodeIDs, kinds: poolKind},
 
-	{key: apiv1.AnnotationManaged, kinds: onTopic},
-	{key: apiv1.AnnotationUnmanagedConfig, kinds: onTopic, explainNoEffect: warnIfStrimziResetsConfigs},
+	{key: apiv1.AnnotationManaged, kinds: topicKind},
+	{key: apiv1.AnnotationUnmanagedConfig, kinds: topicKind, explainNoEffect: warnIfStrimziResetsConfigs},
 
-	{key: apiv1.AnnotationRebalance, kinds: onRebalance},
-	{key: apiv1.AnnotationRebalanceAutoApproval, kinds: onRebalance, allowedValues: rule.TrueOrFalse},
-	{key: apiv1.AnnotationRebalanceTemplate, kinds: onRebalance, allowedValues: rule.TrueOrFalse},
+	{key: apiv1.AnnotationRebalance, kinds: rebalanceKind},
+	{key: apiv1.AnnotationRebalanceAutoApproval, kinds: rebalanceKind, allowedValues: rule.TrueOrFalse},
+	{key: apiv1.AnnotationRebalanceTemplate, kinds: rebalanceKind, allowedValues: rule.TrueOrFalse},
 	// AnnotationBalance sets the acceptable skew of disk usage, and AnnotationRelieve a disk usage to bring all disks below.
-	{key: apiv1.AnnotationBalance, kinds: onRebalance, explainNoEffect: warnIfStrimziRunsRebalance},
-	{key: apiv1.AnnotationRelieve, kinds: onRebalance, explainNoEffect: warnIfTemplateOrStrimziRebalance},
-	{key: apiv1.AnnotationLeadersOnly, kinds: onRebalance, explainNoEffect: warnIfTemplateOrStrimziRebalance},
+	{key: apiv1.AnnotationBalance, kinds: rebalanceKind, explainNoEffect: warnIfStrimziRunsRebalance},
+	{key: apiv1.AnnotationRelieve, kinds: rebalanceKind, explainNoEffect: warnIfTemplateOrStrimziRebalance},
+	{key: apiv1.AnnotationLeadersOnly, kinds: rebalanceKind, explainNoEffect: warnIfTemplateOrStrimziRebalance},
 
-	{key: apiv1.AnnotationTraffic, kinds: slices.Concat(onKafka, onRebalance), explainNoEffect: warnIfStrimziRunsRebalance},
+	{key: apiv1.AnnotationTraffic, kinds: slices.Concat(kafkaKind, rebalanceKind), explainNoEffect: warnIfStrimziRunsRebalance},
 	{key: apiv1.AnnotationDeletionPolicy, kinds: []string{apiv1.KindKafka, apiv1.KindKafkaTopic, kindPVC},
 		explainNoEffect: warnIfStrimziIgnoresRetain},
 	{key: apiv1.AnnotationPauseReconciliation, kinds: allKinds, explainNoEffect: warnIfPoolIsPaused},
-	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: onKindsWithVolumes},
+	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: kindsWithVolumes},
 	// AnnotationRollVolumes lets Sluice restart pods when their per-node volumes change.
-	{key: apiv1.AnnotationRollVolumes, kinds: onKindsWithVolumes, allowedValues: rule.TrueOrFalse,
+	{key: apiv1.AnnotationRollVolumes, kinds: kindsWithVolumes, allowedValues: rule.TrueOrFalse,
 		explainNoEffect: warnIfSluiceRunsKafka("Sluice runs this Kafka, and always restarts a node whose volumes change: remove this annotation")},
 	{key: apiv1.AnnotationDeletePodAndPVC, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationManualRollingUpdate, kinds: []string{kindPod}},
@@ -153,9 +154,9 @@ func warnIfSluiceRunsKafka(why string) func(input, string) string {
 	return func(in input, _ string) string { return noEffectIf(in.kafka.HandedOver(), why) }
 }
 
-// warnIfTopicOperatorCannotBeChosen warns if the annotation sluice.dev/topics cannot change who manages the topics. Sluice
-// always manages them in a cluster that it runs, and never while Strimzi's Topic Operator is enabled. AssumedOperator infers
-// from the Kafka resource which operator manages the topics.
+// warnIfTopicOperatorCannotBeChosen warns if the annotation sluice.dev/topics cannot change who manages the topics. If Sluice
+// runs the cluster, Sluice always manages the topics. If Strimzi runs the cluster, Sluice can manage the topics only while
+// Strimzi's Topic Operator is disabled. AssumedOperator infers from the Kafka resource which operator manages the topics.
 func warnIfTopicOperatorCannotBeChosen(in input, value string) string {
 	if in.kafka.HandedOver() {
 		return noEffectIf(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
@@ -260,9 +261,9 @@ func warnIfTemplateOrStrimziRebalance(in input, value string) string {
 	return warnIfStrimziRunsRebalance(in, value)
 }
 
-// warnIfPoolIsPaused warns that a node pool cannot be paused on its own. There is no warning for a pool in a Strimzi cluster
-// that has templated volumes, which are volumes with per-node placeholders such as {nodeId}. For such a pool, the annotation
-// stops Sluice from restarting the pods when those volumes change.
+// warnIfPoolIsPaused warns that a node pool cannot be paused on its own. There is no warning if Strimzi runs the cluster and
+// the pool's pods get templated volumes (volumes with per-node placeholders such as {nodeId}) from the pool or its Kafka. The
+// annotation then does have an effect: it stops Sluice from restarting the pods when those volumes change.
 func warnIfPoolIsPaused(in input, _ string) string {
 	pool, isPool := in.object.(*apiv1.KafkaNodePool)
 	if !isPool || in.kafka == nil || !apiv1.Paused(pool) {

@@ -20,6 +20,8 @@ var mirrorConnectors = []struct{ field, class string }{
 	{"sourceConnector", "MirrorSourceConnector"}, {"checkpointConnector", "MirrorCheckpointConnector"}, {"heartbeatConnector", "MirrorHeartbeatConnector"},
 }
 
+// mirrorsOf returns all mirrors of a spec. ItemsIdentifiedBy does not filter a list. It labels each item with the value of the
+// given field, so that a finding can be matched with the same finding in the old object even if an update reorders the list.
 func mirrorsOf(spec untyped.Value) []untyped.Value {
 	return spec.Get("mirrors").ItemsIdentifiedBy("source.alias")
 }
@@ -96,6 +98,7 @@ func checkV1beta2Aliases(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	aliases := map[string]bool{}
+	// With "" instead of a field name, ItemsIdentifiedBy returns all clusters without labeling them.
 	for _, c := range spec.Get("clusters").ItemsIdentifiedBy("") {
 		alias := c.Get("alias")
 		if aliases[alias.Text()] {

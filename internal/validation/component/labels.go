@@ -29,9 +29,10 @@ var labelReserved = rule.Rule[Spec]{
 	Check:                  checkTemplate,
 }
 
-// anyValue is the Value of the findings about a reserved key. The key is wrong whatever its value is, so an update that changes
-// only the value must not count as a new finding.
-const anyValue = "given"
+// keyIsSet is the placeholder that a finding about a reserved key has as its Value; an empty Value would mean that the key is
+// missing. An update reports only the findings that the old object did not have, and Value is part of that comparison. With the
+// real value, an update that changes only the value of a reserved key would report the existing fault again.
+const keyIsSet = "given"
 
 func hasReservedPrefix(key string) bool { return strings.HasPrefix(key, reservedPrefix) }
 
@@ -47,7 +48,7 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	for key := range object.GetLabels() {
 		if isReservedLabel(key) {
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), DedupKey: key, Value: anyValue, ShowAsForbiddenField: true,
+				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), DedupKey: key, Value: keyIsSet, ShowAsForbiddenField: true,
 				Message: "Strimzi rejects labels that begin with " + reservedPrefix + ": remove it or, if it is meant as an annotation, move it there",
 			})
 		}
@@ -108,7 +109,7 @@ func warnAboutReservedKeys(path *field.Path, parent map[string]any, mapName stri
 		if isReserved(key) {
 			keyPath := path.Child(mapName).Key(key)
 			found = append(found, rule.Finding{
-				Rule: ruleLabelReserved, Path: keyPath, DedupKey: keyPath.String(), Value: anyValue,
+				Rule: ruleLabelReserved, Path: keyPath, DedupKey: keyPath.String(), Value: keyIsSet,
 				Message: "Strimzi rejects " + mapName + " that begin with " + reservedPrefix + " here: remove it",
 			})
 		}

@@ -18,6 +18,9 @@ func CheckVolumes(pod untyped.Value, strimziVolumes []string, containers ...unty
 	for _, name := range strimziVolumes {
 		names[name] = true
 	}
+	// ItemsIdentifiedBy returns all items of a list. Its argument is the field that tells the items apart when findings are
+	// matched with those of the old object. Volumes need no such field (""), because their findings already have the name as
+	// their value.
 	for _, volume := range pod.Get("volumes").ItemsIdentifiedBy("") {
 		name := volume.Get("name")
 		switch text := name.Text(); {

@@ -87,9 +87,9 @@ type unknownField struct {
 
 func (u unknownField) String() string { return u.location.String() + "." + u.name }
 
-// rules has the rule for unknown fields. Its refusals hold even in the webhook's warn-only mode, because the operator ignores a
-// misspelled field. For example, if an update renames a KafkaTopic's config to confg, the operator resets all of the topic's
-// configs.
+// rules has the rule for unknown fields. Its refusals hold even in the webhook's warn-only mode, because a typo can destroy
+// data: the operator does not read the misspelled field, and so treats the real field as removed. For example, if an update
+// renames a KafkaTopic's config to confg, the operator sees no config, and resets all of the topic's configs.
 var rules = []rule.Rule[[]unknownField]{{
 	Name:                   "field-unknown",
 	Summary:                "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",

@@ -56,7 +56,7 @@ func (o fieldSet) addKubernetesFields(t reflect.Type) {
 		case name == "" && f.Anonymous:
 			o.addKubernetesFields(valueType)
 		case !ok && t.PkgPath() != apiPackagePath:
-			o[name] = mergedField{}
+			o[name] = knownField{} // the zero value is a field that all API versions have, and that may have any content
 		case known.nestedFields != nil && valueType.Kind() == reflect.Struct:
 			known.nestedFields.addKubernetesFields(valueType)
 		}

@@ -17,10 +17,11 @@ var successors = map[string]string{
 
 // successor returns what to use instead of an unknown field, or "".
 func (u unknownField) successor() string {
-	// knownFields has the fields of both v1 and v1beta2. If it lists a field that is unknown in the object's API version, only
-	// the other of these two versions has the field. In authentication and authorization, these are the fields that v1 removed.
-	_, removed := u.knownFields[u.name]
-	if removed && (u.location.name == "authentication" || u.location.name == "authorization") {
+	// The field u is unknown in the object's own API version, but knownFields has the fields of both v1 and v1beta2. So if
+	// knownFields lists u, the field exists only in the other API version. Under authentication and authorization, every such
+	// field is a v1beta2 field that v1 removed.
+	_, onlyInOtherVersion := u.knownFields[u.name]
+	if onlyInOtherVersion && (u.location.name == "authentication" || u.location.name == "authorization") {
 		return "type: custom" // for OAuth, Keycloak and OPA
 	}
 	return successors[u.name]

@@ -75,7 +75,7 @@ const maxGuesses = 3
 const maxComparedNameLength = 100
 
 // explainOtherAPIVersion explains a field that only another version of the API has.
-func (u unknownField) explainOtherAPIVersion(f mergedField) string {
+func (u unknownField) explainOtherAPIVersion(f knownField) string {
 	_, isPoolField := loadCRDTable().fieldsByKind[apiv1.KindKafkaNodePool]["spec"].nestedFields[u.name]
 	switch {
 	case f.onlyInVersion == v1:

@@ -27,11 +27,11 @@ import (
 var tableText string
 
 // fieldSet has the fields that an object can have in any version of the API, by name.
-type fieldSet map[string]mergedField
+type fieldSet map[string]knownField
 
-// mergedField describes one field of an object across both API versions. In contrast, a shape and its shapeFields describe a
+// knownField describes one field of an object across both API versions. In contrast, a shape and its shapeFields describe a
 // single API version.
-type mergedField struct {
+type knownField struct {
 	// onlyInVersion is the API version that has the field. It is empty if both versions have the field.
 	onlyInVersion string
 	// nestedFields has the fields of the value, or of each item of a list. It is nil for scalars, and for
@@ -40,7 +40,7 @@ type mergedField struct {
 	isList       bool
 }
 
-func (p mergedField) existsIn(version string) bool {
+func (p knownField) existsIn(version string) bool {
 	return p.onlyInVersion == "" || p.onlyInVersion == version
 }
 
@@ -125,7 +125,7 @@ func (m versionMerger) merge(v1Shape, betaShape *shape) fieldSet {
 	o := fieldSet{}
 	for name, f := range betaShape.fields {
 		if _, ok := v1Shape.fields[name]; !ok {
-			o[name] = mergedField{onlyInVersion: v1beta2, nestedFields: m.merge(f.shape, f.shape), isList: f.typeName == typeArray}
+			o[name] = knownField{onlyInVersion: v1beta2, nestedFields: m.merge(f.shape, f.shape), isList: f.typeName == typeArray}
 		}
 	}
 	for name, f := range v1Shape.fields {
@@ -133,7 +133,7 @@ func (m versionMerger) merge(v1Shape, betaShape *shape) fieldSet {
 		if betaField.shape == nil {
 			betaField, onlyInVersion = f, v1
 		}
-		o[name] = mergedField{onlyInVersion: onlyInVersion, nestedFields: m.merge(f.shape, betaField.shape), isList: f.typeName == typeArray}
+		o[name] = knownField{onlyInVersion: onlyInVersion, nestedFields: m.merge(f.shape, betaField.shape), isList: f.typeName == typeArray}
 	}
 	m[[2]*shape{v1Shape, betaShape}] = o
 	return o

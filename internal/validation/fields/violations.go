@@ -34,8 +34,11 @@ var violationRules = []rule.Rule[[]violation]{
 	violationRule(ruleCombination, rule.NoPartialManifests, "Strimzi's CRD does not allow these fields together."+onlyWarnsWithSluiceCRDs+"."),
 }
 
-func violationRule(name string, reads rule.PartialManifests, summary string) rule.Rule[[]violation] {
-	return rule.Rule[[]violation]{Name: name, Summary: summary, ChecksPartialManifests: reads, Check: func(all []violation) []rule.Finding {
+// violationRule returns a rule that reports the violations with the given rule name. partialManifestsToCheck says to which
+// incomplete manifests `sluice validate` also applies the rule: patches, which omit fields, or templates, which have
+// placeholders.
+func violationRule(name string, partialManifestsToCheck rule.PartialManifests, summary string) rule.Rule[[]violation] {
+	return rule.Rule[[]violation]{Name: name, Summary: summary, ChecksPartialManifests: partialManifestsToCheck, Check: func(all []violation) []rule.Finding {
 		var found []rule.Finding
 		for _, v := range all {
 			if v.Rule == name {

@@ -32,6 +32,8 @@ func checkComponents(in input) []rule.Finding {
 		eachListener(checkListenerLabels)(in),
 		checkOtherComponents(k.Spec),
 	)
+	// strimziFindings are faults that only Strimzi's operator rejects, and are normally refused. They are only warnings if the
+	// Kafka has an API version before v1, because it may be meant for an older Strimzi release that has fewer checks.
 	if SeverityOfStrimziOnlyFault(k) == rule.Warn {
 		rule.OnlyWarn(strimziFindings)
 	}

@@ -86,6 +86,8 @@ var cordonTooManyRule = rule.Rule[input]{
 // uncordoned broker.
 func checkCordonTooMany(in input) []rule.Finding {
 	observed, ids := in.related.SluiceClusterFacts, in.cordonedBrokers()
+	// HighestFactor has the highest replication factor in the cluster (Factor), and the name of a topic with that factor
+	// (Topic).
 	if observed == nil || observed.HighestFactor == nil || ids.Empty() {
 		return nil
 	}

@@ -109,8 +109,9 @@ var rules = []rule.Rule[input]{
 
 // Validate returns the findings for a Kafka; old is nil on creation.
 //
-// The rules that compare the Kafka with its node pools only warn while more pools may still be applied. They refuse once the
-// operator has reconciled the stored Kafka (rule.IsKafkaReconciled), or if the Kafka and its pools come from the same manifests.
+// The rules that compare the Kafka with its node pools refuse a fault once all pools are expected to exist: after the operator
+// has reconciled the stored Kafka (rule.IsKafkaReconciled), or if the Kafka and its pools come from the same manifests. Until
+// then, these rules warn instead of refusing, because the user may still apply more pools.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
 	allPoolsApplied := rule.IsKafkaReconciled(old) || related.FromSameManifests
 	isUpdate := old != nil

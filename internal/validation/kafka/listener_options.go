@@ -88,7 +88,7 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 	path := l.path.Child("configuration")
 	found := l.checkOptionsFitType(listenerOptions, l.configuration, path, "")
 	for _, a := range l.addressEntries() {
-		found = append(found, l.checkOptionsFitType(addressOptions, a.fields, a.path, a.element)...)
+		found = append(found, l.checkOptionsFitType(addressOptions, a.fields, a.path, a.name)...)
 	}
 	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
 		found = append(found, rule.Finding{
@@ -100,11 +100,11 @@ func (l listener) checkMisplacedOptions() []rule.Finding {
 }
 
 // addressEntry is the entry configuration.bootstrap, or one entry of configuration.brokers, of a listener. fields has the entry's
-// fields, and element names the entry in findings, as in "broker 3".
+// fields, and name identifies the entry in the DedupKey of findings, as in "bootstrap" or "broker 3".
 type addressEntry struct {
-	fields  map[string]any
-	path    *field.Path
-	element string
+	fields map[string]any
+	path   *field.Path
+	name   string
 }
 
 // addressEntries returns the listener's bootstrap entry, even if it is not set, followed by its broker entries.
@@ -120,7 +120,7 @@ func (l listener) addressEntries() []addressEntry {
 }
 
 // checkOptionsFitType refuses the settings in one part of a listener's configuration that the listener's type does not support.
-func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[string]any, path *field.Path, element string) []rule.Finding {
+func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[string]any, path *field.Path, partName string) []rule.Finding {
 	var found []rule.Finding
 	for _, o := range options {
 		value := part[o.name]
@@ -128,7 +128,7 @@ func (l listener) checkOptionsFitType(options []typeSpecificOption, part map[str
 			continue
 		}
 		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: path.Child(o.name), DedupKey: l.Name + " " + element + " " + o.name, Value: fieldIsSet, ShowAsForbiddenField: true,
+			Severity: rule.Refuse, Path: path.Child(o.name), DedupKey: l.Name + " " + partName + " " + o.name, Value: fieldIsSet, ShowAsForbiddenField: true,
 			Message: fmt.Sprintf("only for listeners of type %s, and this one has type %s: remove this option, or change the type", words.OneOf(o.types), l.Type),
 		})
 	}

@@ -17,6 +17,8 @@ import (
 // Each broker's load balancer gets its annotations from several places in the Kafka and its node pools, so one load balancer
 // can easily miss the annotation that makes it private. brokerpod.ReviewListener finds such inconsistencies, and this file
 // turns the result of that review into warnings.
+//
+// Kafka.HandedOver reports that the user has handed the cluster over from Strimzi to Sluice, so that Sluice runs it.
 
 // RuleListenerServices is the name of the rule whose check is CheckListenerServices. The prefix "join-" marks the rules that
 // check a Kafka together with its node pools.
@@ -63,7 +65,8 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 		if len(poolBrokers) == 0 {
 			review.MissingAnnotations = nil // the warning would name placeholder brokers, which may not exist
 		}
-		if !k.HandedOver() {
+		if !k.HandedOver() { // Strimzi runs the cluster
+			// Repeated lists the IDs of the brokers that have several entries in configuration.brokers.
 			review.Repeated = nil // Strimzi merges several entries for the same broker, so they are not a fault
 		}
 		found = append(found, warningsFromReview(k, l.Name, listenersPath().Index(i).Child("configuration"), review)...)
@@ -129,42 +132,44 @@ func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []
 	return len(brokers) * (bytesPerBroker + largestPoolTemplate)
 }
 
-func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, r brokerpod.ListenerReview) []rule.Finding {
+func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, review brokerpod.ListenerReview) []rule.Finding {
 	var found []rule.Finding
 	warn := func(at *field.Path, kind string, value any, format string, args ...any) {
 		found = append(found, rule.Finding{Path: at, DedupKey: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
 	}
 	everyBroker := func(int32) bool { return true }
-	if ids, keys := r.MissingAnnotationsOf(everyBroker); len(ids) > 0 {
+	if ids, keys := review.MissingAnnotationsOf(everyBroker); len(ids) > 0 {
 		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: add it to an entry for that broker, with the value you want",
 			words.Brokers(ids, 3), words.NounWithNames("annotation", keys, 1))
 	}
-	if keys := r.OnlyBootstrap; len(keys) > 0 {
+	// OnlyBootstrap lists the annotation keys that the bootstrap load balancer has and no broker's load balancer has.
+	if keys := review.OnlyBootstrap; len(keys) > 0 {
 		warn(path.Child("bootstrap"), "only bootstrap", keys, "the brokers' load balancers may be public without the %s: add it to perBrokerAnnotationsTemplate or to their entries",
 			words.NounWithNames("annotation", keys, 1))
 	}
-	if keys := r.OnlyBrokers; len(keys) > 0 {
+	// OnlyBrokers lists the annotation keys that every broker's load balancer has and the bootstrap load balancer lacks.
+	if keys := review.OnlyBrokers; len(keys) > 0 {
 		warn(path.Child("bootstrap"), "only brokers", keys, "the bootstrap load balancer may be public without the %s that the brokers have: add it to bootstrap.annotations",
 			words.NounWithNames("annotation", keys, 1))
 	}
-	if len(r.Conflicts) > 0 {
+	if len(review.Conflicts) > 0 {
 		// Each conflict names a key to which the listener and a Service template give different values, as in "label a in
 		// template.externalBootstrapService". The template's value normally applies. For a listener that Sluice 0.3.0 set up,
 		// the listener's value applies, as it did in that release.
 		precedence := "the template wins"
-		if k.HandedOver() {
+		if k.HandedOver() { // Sluice runs the cluster
 			precedence += " unless Sluice 0.3.0 opened the listener"
 		}
-		warn(path, "conflict", strings.Join(r.Conflicts, ", "), "the %s has another value, and %s: remove one value",
-			words.List(r.Conflicts, 1), precedence)
+		warn(path, "conflict", strings.Join(review.Conflicts, ", "), "the %s has another value, and %s: remove one value",
+			words.List(review.Conflicts, 1), precedence)
 	}
-	if len(r.UnknownBrokerIDs) > 0 {
-		warn(path.Child("brokers"), "unknown", r.UnknownBrokerIDs, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
-			words.NounWithNames("ID", r.UnknownBrokerIDs, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs)
+	if len(review.UnknownBrokerIDs) > 0 {
+		warn(path.Child("brokers"), "unknown", review.UnknownBrokerIDs, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
+			words.NounWithNames("ID", review.UnknownBrokerIDs, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs)
 	}
-	if len(r.Repeated) > 0 {
-		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries",
-			words.Brokers(r.Repeated, words.DefaultListLimit))
+	if len(review.Repeated) > 0 {
+		warn(path.Child("brokers"), "repeated", review.Repeated, "only the first entry for %s counts: merge the entries",
+			words.Brokers(review.Repeated, words.DefaultListLimit))
 	}
 	return found
 }

@@ -109,9 +109,10 @@ func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, op
 	// Begin with an unnamed topic that inherits all its configs, so that a change is reported even if no topic is known.
 	comparison.addTopic("", comparison.brokerDefaults[0].before, nil, false)
 	cluster := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.AlterableConfigs}
-	// Protected topics get the strict check only if the manifest itself changes a default. This code runs both in the webhook
-	// and in `sluice validate`, and only that command can read the running brokers. It must not refuse a difference from those
-	// brokers, because the webhook would accept the same update.
+	// For a protected topic, even a possible loss is refused, but only if the old and the new Kafka manifest have different
+	// defaults. `sluice validate` can also find that the new manifest differs from the defaults that the running brokers
+	// report. That difference alone must not make the command refuse the update, because the webhook, which cannot read the
+	// brokers, would accept the same update.
 	manifestChangesDefaults := changesTopicDefaults(kafka, old, nil)
 	protected, hasKafkaTopic := protectedTopicNames(related.AllTopics), map[string]bool{}
 	for i := range related.AllTopics {

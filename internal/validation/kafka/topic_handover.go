@@ -74,6 +74,10 @@ func describeHandoverRisk(t *apiv1.KafkaTopic, underSluice effective.Cluster, is
 	before, after := underStrimzi.Update(underSluice.CurrentValues(t), t, t)
 	changes := loss.Compare(t.ClaimedName(), before, after)
 	mayHavePendingChange := topicplan.HasTopicStatus(t) && !topicplan.ReadyAtCurrentGeneration(t)
+	// Sluice and Strimzi read the annotation strimzi.io/managed differently. t.Managed is Sluice's view, and is false for
+	// "false" in any letter case. IsManageableByAnyOperator means that at least one of the two operators may apply the
+	// KafkaTopic, and is false only for the lowercase "false". So with "False", Sluice leaves the topic alone, but Strimzi
+	// would manage it.
 	switch {
 	case !effective.IsManageableByAnyOperator(t) && !t.Protected(): // no operator applies this KafkaTopic
 	case len(changes) > 0:

@@ -19,9 +19,11 @@ var leadersUnchangedRule = rule.Rule[input]{
 func checkLeadersUnchanged(in input) []rule.Finding {
 	var why string
 	policy := moves.PolicyOf(in.kafka)
+	// Blocker returns what prevents an operation, here the demotion of brokers. The same causes prevent leader balancing.
 	switch policy.Blocker(moves.Demotion).Cause {
 	case moves.OtherEngine: // Cruise Control, and not Sluice itself, moves the replicas
-		// The advice is to remove either this annotation or the setting that selects Cruise Control, such as spec.cruiseControl.
+		// In the message, "it" is the annotation that gets the warning: sluice.dev/keep-balanced or sluice.dev/demote. The user
+		// can remove either that annotation or the setting that selects Cruise Control, such as spec.cruiseControl.
 		why = "Cruise Control would change them back: remove it, or " + policy.CruiseControlSettingName()
 	case moves.NotEnabled:
 		why = `Sluice does not move the replicas of this Kafka: remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`

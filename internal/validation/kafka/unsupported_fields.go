@@ -116,9 +116,10 @@ var unsupportedTemplateFields = func() []unsupportedField[*apiv1.KafkaTemplate] 
 	}
 }()
 
-// checkUnsupported warns about each field in the table that is set in obj. The table's paths are relative to base, and element
-// names obj in the findings, for example by the listener's name.
-func checkUnsupported[T any](table []unsupportedField[T], obj T, element string, base *field.Path) []rule.Finding {
+// checkUnsupported warns about each field in the table that is set in obj. The table's paths are relative to base.
+// dedupKeyPrefix identifies obj, for example by a listener's name. It is never shown, and only serves to match each finding
+// with the same finding in the old Kafka, so that an update reports only new faults.
+func checkUnsupported[T any](table []unsupportedField[T], obj T, dedupKeyPrefix string, base *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for _, u := range table {
 		if !u.isSet(obj) {
@@ -133,7 +134,7 @@ func checkUnsupported[T any](table []unsupportedField[T], obj T, element string,
 			effect += "; remove this field"
 		}
 		found = append(found, rule.Finding{
-			Path: path, DedupKey: element + " " + u.path.String(), Value: fieldIsSet,
+			Path: path, DedupKey: dedupKeyPrefix + " " + u.path.String(), Value: fieldIsSet,
 			Message: "not supported on clusters that Sluice runs: " + effect,
 		})
 	}

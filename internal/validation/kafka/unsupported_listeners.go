@@ -44,7 +44,9 @@ func checkIgnoredListenerOptions(l listener) []rule.Finding {
 	rule.OnlyWarn(found)
 	found = append(found, checkUnsupported(unsupportedConfigurationFields, l.configuration, l.Name, l.path.Child("configuration"))...)
 	for _, a := range l.addressEntries() {
-		found = append(found, checkUnsupported(unsupportedAddressFields, a.fields, l.Name+" "+a.element, a.path)...)
+		// a.name is "bootstrap" or, for example, "broker 3". With the listener's name, it identifies the entry within the
+		// Kafka.
+		found = append(found, checkUnsupported(unsupportedAddressFields, a.fields, l.Name+" "+a.name, a.path)...)
 	}
 	return found
 }

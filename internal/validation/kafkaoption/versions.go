@@ -48,8 +48,9 @@ var allVersions = sync.OnceValue(func() []string {
 func VersionsOf(version string) Versions {
 	all := allVersions()
 	v := Versions{SpecifiedVersion: version, versionsForConfigValues: all, versionsForConfigNames: all}
-	// A version is known if Sluice has the configs of its minor version. It is exact unless it is a newer patch release than the
-	// release from which Sluice has these configs.
+	// For each minor version of Kafka that it knows, Sluice has the configs of one patch release. Suppose that this release is
+	// 4.1.1. Then known is true for every 4.1.x. exact is true for 4.1.0 and 4.1.1, and false for 4.1.2, which may have added
+	// configs.
 	_, exact, known := configdef.ReleaseOf(version)
 	switch {
 	case version == "":

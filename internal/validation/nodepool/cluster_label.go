@@ -8,6 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// clusterLabelMissing refuses a pool that names no Kafka. ChecksPartialManifests says to which incomplete manifests `sluice
+// validate` applies the rule. With ExceptPatches, it checks templates that have placeholders, such as Helm templates, but skips
+// patches, which may simply omit the label.
 var clusterLabelMissing = rule.Rule[input]{
 	Name:                   "pool-cluster-label-missing",
 	Summary:                "A node pool without the label `strimzi.io/cluster` belongs to no cluster and gets no nodes.",

@@ -25,8 +25,8 @@ func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Resu
 	if related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return rule.Result{}
 	}
-	// A deletion has no old version (nil) and is not an update (false), so every finding is reported. A pool that is already
-	// being deleted gets none.
+	// FindNewFaults skips the rules for a pool that already has a deletionTimestamp. For any other pool, it returns all
+	// findings, because there is no old pool (nil) and no update (false) whose existing faults it could leave out.
 	return rule.FindNewFaults(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
 		return rule.Run(deletionRules, input{pool: pool, related: related})
 	})

@@ -21,6 +21,9 @@ var listenerServices = rule.Rule[input]{
 // and the Kafka are validated from the same manifests (FromSameManifests), the warnings are reported for the Kafka instead.
 func checkListenerServices(in input) []rule.Finding {
 	k := in.related.Kafka
+	// HasPoolsOfUnknownContent means that `sluice validate` cannot tell which brokers the cluster has, for example because
+	// another pool is in a Helm template that it cannot read.
+	//
 	// For an update, the rules run a second time with the old pool as both in.pool and in.old, to find its existing faults.
 	// That run is skipped, because this function compares with the old pool itself.
 	if k == nil || in.related.HasPoolsOfUnknownContent || in.related.FromSameManifests || in.pool == in.old {

@@ -53,7 +53,7 @@ var rules = []rule.Rule[input]{
 	fieldInvalid,
 	podSecurity,
 	nodeMemory,
-	replicationFactor,
+	replicationFactorRule,
 	strimziRejectsKafka,
 	listenerServices,
 }
@@ -63,6 +63,9 @@ var rules = []rule.Rule[input]{
 // matching change of the other resource may still follow.
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
 	allObjectsApplied := rule.IsKafkaReconciled(related.Kafka) || related.FromSameManifests
+	// FindNewFaults returns only the faults that the old pool did not have, so that an existing fault never blocks an unrelated
+	// change. It calls the function with (pool, old). If its third argument says that this is an update, it also calls the
+	// function with (old, old) to find the existing faults.
 	return rule.FindNewFaults(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
 		in := input{pool: pool, old: old, related: related, opts: opts}
 		in.removal = in.findRemoval()

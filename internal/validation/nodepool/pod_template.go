@@ -28,8 +28,8 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	return kafka.CheckUnsupportedTemplate(in.pool.Spec.Template, field.NewPath("spec", "template"))
 }
 
-// fieldInvalid reports each field from which Sluice cannot build a valid Kubernetes object. The rule's released name calls such
-// a field unreadable.
+// fieldInvalid reports each field from which Sluice cannot build a valid Kubernetes object. The Name below says "unreadable"
+// instead of "invalid", and cannot change because users already know the rule by it.
 var fieldInvalid = rule.Rule[input]{
 	Name:             "pool-field-unreadable",
 	Summary:          "Kubernetes would reject what Sluice creates from this field.",

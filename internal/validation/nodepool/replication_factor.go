@@ -12,8 +12,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// replicationFactor has the prefix "join-" in its name, like every rule that checks a Kafka together with its node pools.
-var replicationFactor = rule.Rule[input]{
+// replicationFactorRule checks that the pools have enough brokers for the replication factors in the Kafka's broker configs.
+// The prefix "join-" in the Name field marks the rules that check a Kafka together with its node pools.
+var replicationFactorRule = rule.Rule[input]{
 	Name:  "join-replication-factor", // the rule's summary and properties are in package kafka
 	Check: checkReplicationFactor,
 }
@@ -23,6 +24,7 @@ var replicationFactor = rule.Rule[input]{
 // update cannot have caused the fault, so the fault is left to the validation of the Kafka.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
+	// The brokers cannot be counted if `sluice validate` cannot read some pool, such as one in a Helm template.
 	if k == nil || in.related.HasPoolsOfUnknownContent {
 		return nil
 	}

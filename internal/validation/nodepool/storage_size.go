@@ -7,6 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+// storageSize checks the sizes of a pool's PVCs. ChecksPartialManifests says to which incomplete manifests `sluice validate`
+// applies a rule. These are patches, which omit fields, and templates with placeholders, such as Helm templates.
+// IncludingPatches selects both.
 var storageSize = rule.Rule[input]{
 	Name:                   "pool-storage-size",
 	Summary:                "The size of a PVC must be a valid Kubernetes quantity, such as `100Gi`.",
@@ -41,6 +44,8 @@ func checkStorageSize(in input) []rule.Finding {
 	return found
 }
 
+// jbodVolumes checks that the storage type and the list of volumes agree. With ExceptPatches, `sluice validate` applies the
+// rule to templates with placeholders, but skips patches, which may simply omit the volumes.
 var jbodVolumes = rule.Rule[input]{
 	Name:                   "pool-jbod-volumes",
 	Summary:                "Storage of type `jbod` needs `volumes`, and other types ignore them.",

@@ -151,10 +151,10 @@ func isKafkaOrPool(owner metav1.OwnerReference) bool {
 	return owner.Kind == apiv1.KindKafka || owner.Kind == apiv1.KindKafkaNodePool
 }
 
-// mayBeUnreconciled reports whether the PVCs of a pool may still follow an earlier spec. Normally, the pool's
-// observedGeneration shows that. However, Sluice updates observedGeneration even if the cluster is invalid or a write fails. If
-// the user has handed the cluster over from Strimzi to Sluice (HandedOver), the Kafka must therefore also have been reconciled
-// successfully (rule.IsKafkaReconciled).
+// mayBeUnreconciled reports whether the PVCs of a pool may still follow an earlier spec. Normally, that is the case only while
+// the pool's observedGeneration is behind its generation. If Sluice runs the cluster (HandedOver), it is also the case until
+// the Kafka has been reconciled successfully (rule.IsKafkaReconciled), because Sluice updates observedGeneration even if the
+// cluster is invalid or a write fails.
 func mayBeUnreconciled(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
 	observed := pool.Status.ObservedGeneration
 	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.IsKafkaReconciled(kafka))

@@ -36,7 +36,8 @@ func checkActionUnknown(in input) []rule.Finding {
 	}}
 }
 
-// annotationNotAPercentage has a released name in which "share" means a percentage, such as "85%".
+// annotationNotAPercentage checks the annotations whose value must be a percentage, such as "85%". The Name below calls a
+// percentage a "share", and cannot change because users already know the rule by it.
 var annotationNotAPercentage = rule.Rule[input]{
 	Name:                   "rebalance-share-illegal",
 	Summary:                "`sluice.dev/relieve` and `sluice.dev/balance` must be percentages.",

@@ -58,7 +58,8 @@ type Related struct {
 	Pools []apiv1.KafkaNodePool
 	// HasAllPools reports that Pools is complete.
 	HasAllPools bool
-	// HasPoolsOfUnknownContent reports that more pools exist whose content is unknown, so brokers and controllers cannot be counted.
+	// HasPoolsOfUnknownContent reports that the cluster may have more pools that `sluice validate` cannot read, such as a pool
+	// in a Helm template. Brokers and controllers then cannot be counted.
 	HasPoolsOfUnknownContent bool
 	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a deletion that may also delete the disks
 	// of a protected topic. A namespace is absent if its PVCs could not be read.
@@ -86,7 +87,8 @@ type Related struct {
 
 // Live is what a running Kafka reports about its topics.
 type Live struct {
-	// Defaults has, for each broker, the values that topics inherit for the configs that they do not set.
+	// Defaults has the values that topics inherit for the configs that they do not set. It is a slice with one element for each
+	// group of brokers that have the same defaults. Normally all brokers agree, and there is only one element.
 	Defaults effective.DefaultsByBrokerGroup
 	// Configs has the configs of each topic, and Partitions its number of partitions, by topic name. Both maps lack the topics
 	// that could not be read.
@@ -120,7 +122,8 @@ func (r *Related) TopicConfigContext(opts Options) effective.Cluster {
 	c := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(r.Kafka), Operator: r.TopicOperator(),
 		Alterable: ptr.Deref(r.AlterableConfigs, opts.AlterableConfigs)}
 	if !r.External && r.Kafka == nil && r.LiveTopics != nil {
-		// `sluice validate` was not given the Kafka resource, so the defaults of the first running broker are used instead.
+		// `sluice validate` was not given the Kafka resource, so the defaults that the running brokers report are used instead.
+		// If the brokers disagree, the first set of defaults in the slice is used.
 		c.Defaults = r.LiveTopics.Defaults[0]
 	}
 	return c

@@ -49,9 +49,8 @@ func (r Result) With(found []Finding) Result {
 	return NewResult(slices.Concat(r.Refusals, r.Warnings, found))
 }
 
-// WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. It skips the findings that
-// another rule already explains better. Among the schema findings, exactly those for unknown fields have Finding.ShowAsForbiddenField
-// set.
+// WithSchemaFindings adds the findings from the comparison of an object with Strimzi's CRDs. It skips the findings that another
+// rule already explains better; see findingIndex.covers.
 func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
 		return r
@@ -95,7 +94,8 @@ func (index findingIndex) add(f Finding) {
 func (index findingIndex) covers(f Finding) bool {
 	path := f.Path.String()
 	switch {
-	case f.ShowAsForbiddenField: // f reports an unknown field
+	// f reports an unknown field. The comparison with the CRDs sets ShowAsForbiddenField for these findings, and for no others.
+	case f.ShowAsForbiddenField:
 		return index.hasFinding[path]
 	case f.Severity == Warn && index.hasFinding[path], f.Value == "" && index.hasMissingValue[path]:
 		return true

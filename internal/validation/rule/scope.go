@@ -22,7 +22,8 @@ const (
 // information.
 type Needs int
 
-// The values of Needs. A rule that needs several of these things declares the one that is listed last.
+// The values of Needs. A rule with several needs declares only the highest of their values. For example, a rule that needs both
+// the old object and the live state declares NeedsLiveClusterState.
 const (
 	// NeedsManifests is the default.
 	NeedsManifests Needs = iota

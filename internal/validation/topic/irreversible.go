@@ -42,10 +42,11 @@ type topicUpdate struct {
 	input
 	// duplicates are the other resources that name the same topic, oldest first.
 	duplicates []*apiv1.KafkaTopic
-	// expectedLosses are the losses that the update causes under the operator that is expected to manage the topic.
-	expectedLosses []loss.Change
-	// comparedWithKafka reports that expectedLosses come from a comparison with the topic's configs in Kafka, and not with the
-	// old resource.
+	// lossesUnderManagingOperator are the losses that the update causes if it is applied by the operator that manages the topic
+	// according to the Kafka resource: Sluice or Strimzi's Topic Operator.
+	lossesUnderManagingOperator []loss.Change
+	// comparedWithKafka reports that lossesUnderManagingOperator come from a comparison with the topic's configs in Kafka, and
+	// not with the old resource.
 	comparedWithKafka bool
 }
 
@@ -57,9 +58,9 @@ func checkIrreversible(in input) []rule.Finding {
 	case !effective.IsManageableByAnyOperator(in.topic), in.topic.DeletionTimestamp != nil:
 		// No operator applies the configs of this resource, so no losses are expected.
 	case hasLiveConfigs:
-		u.expectedLosses, u.comparedWithKafka = in.lossesInKafka(configs), true
+		u.lossesUnderManagingOperator, u.comparedWithKafka = in.lossesInKafka(configs), true
 	case in.refersToSameTopic():
-		u.expectedLosses = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
+		u.lossesUnderManagingOperator = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
 	}
 	return rule.Run(irreversibleRules, u)
 }
@@ -83,13 +84,15 @@ func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
 
 // lossesBetween returns the losses if an operator applies the manifest "to" to a topic that matches the manifest "from".
 func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
-	cluster := in.related.TopicConfigContext(in.opts)
-	cluster.Operator = operator
-	clusterBefore := cluster
+	configContext := in.related.TopicConfigContext(in.opts)
+	configContext.Operator = operator
+	oldConfigContext := configContext
 	if in.related.OldKafka != nil {
-		clusterBefore.Defaults = effective.DefaultsFromKafkaSpec(in.related.OldKafka)
+		oldConfigContext.Defaults = effective.DefaultsFromKafkaSpec(in.related.OldKafka)
 	}
-	before, after := cluster.Update(clusterBefore.CurrentValues(from), from, to)
+	// Update changes nothing. It predicts the topic's configs before and after the update, as two functions that look up a
+	// config by its name.
+	before, after := configContext.Update(oldConfigContext.CurrentValues(from), from, to)
 	return loss.Compare(to.EffectiveName(), before, after)
 }
 
@@ -98,13 +101,16 @@ func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Ope
 //
 // The result depends on the broker defaults that the topic inherits, which can differ between brokers. Also, a default that
 // changes in the Kafka resource either takes effect (DefaultsAfterUpdate) or is overridden by a dynamic broker config
-// (DefaultsAfterUpdateWithOverrides). The function tries both cases for every broker, and keeps the worst result.
+// (DefaultsAfterUpdateWithOverrides). The function tries both cases for every group of brokers that have the same defaults, and
+// keeps the worst result. Normally all brokers form one group.
 func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Change) {
-	cluster, brokers, oldKafka, kafka := in.related.TopicConfigContext(in.opts), in.related.LiveTopics.Defaults, in.related.OldKafka, in.related.Kafka
-	for i, brokerDefaults := range brokers {
-		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfterUpdate(brokerDefaults, oldKafka, kafka),
-			effective.DefaultsAfterUpdateWithOverrides(brokerDefaults, oldKafka, kafka)} {
-			before, after := cluster.Update(brokers.TopicValuesOnGroup(i, configs), in.old, in.topic)
+	configContext, brokerGroups, oldKafka, kafka :=
+		in.related.TopicConfigContext(in.opts), in.related.LiveTopics.Defaults, in.related.OldKafka, in.related.Kafka
+	for i, groupDefaults := range brokerGroups {
+		for _, configContext.Defaults = range []effective.Values{effective.DefaultsAfterUpdate(groupDefaults, oldKafka, kafka),
+			effective.DefaultsAfterUpdateWithOverrides(groupDefaults, oldKafka, kafka)} {
+			// TopicValuesOnGroup returns the topic's current configs as the brokers in group i apply them.
+			before, after := configContext.Update(brokerGroups.TopicValuesOnGroup(i, configs), in.old, in.topic)
 			changes = loss.Merge(changes, loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
 				if v := after(config); v.Source != effective.Inherited || in.omittedConfigHandling(config) != configKept {
 					return v
@@ -135,12 +141,15 @@ const (
 // a topic already had when Sluice took it over. Sluice lists those configs in the annotation sluice.dev/kept-config. The user's
 // manifests lack that annotation, so this function has to infer the answer.
 func (in input) omittedConfigHandling(config string) configHandling {
-	cluster := in.related.TopicConfigContext(in.opts)
+	configContext := in.related.TopicConfigContext(in.opts)
 	managedBefore := in.refersToSameTopic() && effective.IsManageableByAnyOperator(in.old)
 	switch {
-	case cluster.Operator == effective.Strimzi, in.refersToSameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
+	// Of(in.old) returns a function that looks up a config as the old resource defines it. The Source is Inherited if the old
+	// resource leaves the config at the broker's default.
+	case configContext.Operator == effective.Strimzi,
+		in.refersToSameTopic() && configContext.Of(in.old)(config).Source != effective.Inherited:
 		return configReset
-	case managedBefore, cluster.Operator == effective.Sluice && in.related.LiveTopics != nil && in.related.LiveTopics.HasOldManifests:
+	case managedBefore, configContext.Operator == effective.Sluice && in.related.LiveTopics != nil && in.related.LiveTopics.HasOldManifests:
 		return configKept
 	}
 	return configResetUnlessTakenOver
@@ -155,7 +164,7 @@ func (in input) sluiceMayKeepConfig(c loss.Change) bool {
 // lossRule returns a rule that warns if the update is likely to delete records for the given cause.
 func lossRule(name, summary string, cause loss.Cause) rule.Rule[topicUpdate] {
 	return rule.Rule[topicUpdate]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u topicUpdate) []rule.Finding {
-		for _, c := range u.expectedLosses {
+		for _, c := range u.lossesUnderManagingOperator {
 			if c.Cause != cause || !c.Likely {
 				continue
 			}

@@ -33,7 +33,8 @@ func checkMinISRAboveReplicas(in input) []rule.Finding {
 // factorName is the setting that holds the replication factor, such as "replicas".
 func MinISRFinding(opts rule.Options, path *field.Path, minISR, factor int64, factorName string) rule.Finding {
 	f := rule.Finding{
-		// The replication factor is part of the finding, so that an update that changes only the factor is reported, too.
+		// An update reports a finding only if the old object had none with the same DedupKey and Value. DedupKey has the
+		// replication factor, so that an update that changes only the factor is reported, too.
 		Path: path, DedupKey: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(minISR, 10),
 		Message: fmt.Sprintf("higher than %s, which is %d, so writes with acks=all fail while any replica is down: "+
 			"set it to %d or less", factorName, factor, max(factor-1, 1)),

@@ -25,11 +25,13 @@ import (
 //
 // A loss can depend on config values that are unknown. It is "possible" if it cannot be ruled out, "likely" if it happens with
 // Kafka's built-in defaults in place of the unknown defaults, and "evident" if it is likely and the config's old and new values
-// are both known. topicUpdate.expectedLosses assumes one operator, whereas possibleLosses also considers Strimzi.
+// are both known.
 //
-// KafkaTopic.EffectiveName is the topic name that the spec asks for. ClaimedName differs only after an attempt to rename the
-// topic, when it is still the existing topic's name. KafkaTopic.Managed says whether Sluice may apply a resource. It differs
-// from effective.IsManageableByAnyOperator only for a spelling such as strimzi.io/managed: "False", which Strimzi does not recognize.
+// KafkaTopic.EffectiveName is the topic name that the spec asks for. ClaimedName is the name of the topic that the resource
+// already manages, or else EffectiveName. The two names differ only if a user tries to rename an existing topic.
+// KafkaTopic.Managed says whether Sluice may apply a resource. effective.IsManageableByAnyOperator says whether at least one of
+// Sluice and Strimzi may apply it. The two results differ only for a spelling such as strimzi.io/managed: "False", which
+// Strimzi does not recognize.
 
 // ProtectedChange is the name of the rule that refuses changes that can delete records of a protected topic. Package kafka has
 // a rule with the same name for changes of a Kafka.
@@ -105,7 +107,7 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 	// before the update, so they count only if the update can cause a write to Kafka. They do not count for a paused resource,
 	// because pausing is how a user prevents such a loss.
 	if u.comparedWithKafka && !apiv1.Paused(u.topic) && (u.old == nil || mayWriteRetentionConfigs(u.old, u.topic)) {
-		for _, c := range u.expectedLosses {
+		for _, c := range u.lossesUnderManagingOperator {
 			if !u.sluiceMayKeepConfig(c) && (c.IsLikelyWithKnownValues() || !u.isProtectedBySluiceController()) &&
 				!slices.ContainsFunc(changes, hasSameCauseAs(c)) {
 				changes = append(changes, c)
@@ -116,7 +118,8 @@ func (u topicUpdate) refuseLossyEdit() []rule.Finding {
 }
 
 // possibleLosses returns every loss that cannot be ruled out when a topic changes from the manifest "from" to the manifest
-// "to". It considers both Strimzi's Topic Operator and the operator that is expected to manage the topic.
+// "to". It combines the losses under the operator that manages the topic according to the Kafka resource with the losses under
+// Strimzi's Topic Operator. In contrast, topicUpdate.lossesUnderManagingOperator considers only the managing operator.
 func (u topicUpdate) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
 	changes := u.lossesBetween(from, to, effective.Strimzi)
 	if operator := u.related.TopicOperator(); operator != effective.Strimzi {
@@ -218,7 +221,7 @@ func (u topicUpdate) checkEndOfManagement() []rule.Finding {
 	}
 	// The cluster label changes. related.InPreviousCluster has the objects of the cluster that the old label names.
 	inOldCluster := u
-	inOldCluster.related, inOldCluster.duplicates, inOldCluster.expectedLosses =
+	inOldCluster.related, inOldCluster.duplicates, inOldCluster.lossesUnderManagingOperator =
 		*u.related.InPreviousCluster, duplicatesOf(u.old, u.related.InPreviousCluster.Topics), nil
 	if found := inOldCluster.refuseLossySuccessor(true); len(found) > 0 {
 		return found
@@ -274,11 +277,11 @@ func hasSameCauseAs(c loss.Change) func(loss.Change) bool {
 // refuseLosses returns one refusal for each loss in changes.
 func (u topicUpdate) refuseLosses(changes []loss.Change, protector *apiv1.KafkaTopic) (found []rule.Finding) {
 	for _, c := range changes {
-		// Prefer the entry of expectedLosses with the same cause, so that this refusal and the warning about that cause refer
-		// to the same loss.
+		// Prefer the entry of lossesUnderManagingOperator with the same cause, so that this refusal and the warning about that
+		// cause refer to the same loss.
 		reportedLoss := c
-		if i := slices.IndexFunc(u.expectedLosses, hasSameCauseAs(c)); i >= 0 {
-			reportedLoss = u.expectedLosses[i]
+		if i := slices.IndexFunc(u.lossesUnderManagingOperator, hasSameCauseAs(c)); i >= 0 {
+			reportedLoss = u.lossesUnderManagingOperator[i]
 		}
 		unknownClusterHint := ""
 		if !c.Likely && u.related.Kafka == nil && !u.related.External {

@@ -100,7 +100,8 @@ func (in input) explainMissingEngine() (why, fix string) {
 		return "Sluice does not move replicas in this external cluster", "set replicasEngine: builtin in its entry of the chart's externalClusters"
 	case operator == effective.Strimzi && !k.TopicsHandedOver() && k.Spec.CruiseControl == nil:
 		return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"
-	// The Kafka's settings rule out Sluice's built-in engine, but give Sluice no URL for a Cruise Control.
+	// Blocker returns what prevents a change of the replication factor. Here, the cause OtherEngine means that the Kafka
+	// selects Cruise Control instead of Sluice's built-in engine, but gives no URL for it, so neither engine can be used.
 	case operator == effective.Sluice && moves.PolicyOf(k).Blocker(moves.ReplicationFactor).Cause == moves.OtherEngine:
 		return fmt.Sprintf("Sluice has no URL for the Cruise Control of Kafka %s", k.Name),
 			"annotate the Kafka with " + apiv1.AnnotationCruiseControlURL

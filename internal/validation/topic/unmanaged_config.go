@@ -25,9 +25,11 @@ var configNotApplied = rule.Rule[input]{
 // managed.
 func checkConfigNotApplied(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	// Only names that look like typos are reported if Sluice may not know the Kafka version, or if the cluster
-	// is external. An external cluster may be a Kafka-compatible service with configs of its own, which Sluice adds to this
-	// annotation when it starts to manage a topic.
+	// Normally every unknown name in the annotation is reported. In two cases an unknown name may be valid, so only the names
+	// that look like typos are reported:
+	//   - The Kafka version might be one whose configs Sluice does not know.
+	//   - The cluster is external, and so might be a Kafka-compatible service with configs of its own. When Sluice starts to
+	//     manage a topic there, it adds the names of such configs to sluice.dev/unmanaged-config.
 	found := in.unknownConfigFindings(unmanaged, in.versions.MayBeUnknownVersion || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), DedupKey: name, Value: name}
 	})

@@ -29,7 +29,7 @@ func templateOfMirrorMaker2(m *apiv1.KafkaMirrorMaker2) podTemplate {
 func templateOfWorkers(kind, podPrefix string, spec apiv1.ConnectSpec, annotations map[string]string) podTemplate {
 	// Unlike a node pool, these resources inherit no volumes, so the volume of every mount must be in their own spec.
 	p := podTemplate{kind: kind, templatePath: field.NewPath("spec", "template"),
-		secretVolumes: secretVolumeNames(spec), inheritsNoVolumes: true, nodeCount: 1}
+		secretVolumes: secretVolumeNames(spec), definesAllVolumes: true, nodeCount: 1}
 	if spec.Replicas != nil {
 		p.nodeCount = *spec.Replicas
 	}

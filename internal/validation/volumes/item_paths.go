@@ -31,7 +31,7 @@ func checkTemplatedVolumeItemsCollide(p podTemplate) []rule.Finding {
 	if len(paths) < 2 {
 		return nil
 	}
-	nodes := nodesWithinByteLimit(p.nodes, paths)
+	nodes := limitNodesToCheck(p.nodes, paths)
 	var found []rule.Finding
 	for i, v := range p.templated {
 		if v.Secret != nil && len(v.Secret.Items) > 1 {

@@ -105,9 +105,10 @@ type poolVolumes struct {
 	// inheritsTemplatedVolumes reports that the pods get the Kafka's templated volumes, and not the pool's. inheritsPodTemplate
 	// reports that the pool has no pod template of its own, so the Kafka's applies.
 	inheritsTemplatedVolumes, inheritsPodTemplate bool
-	// hasPodTemplateWithoutList reports that the pods have a pod template, from the pool or the Kafka, but no list of templated
-	// volumes.
-	hasPodTemplateWithoutList bool
+	// looksLikeDroppedField reports that the pods have a pod template, from the pool or the Kafka, but no templated volumes.
+	// That is how a resource looks after the API server has dropped the field templatedVolumes, which the CRDs before Strimzi
+	// 1.2 lack.
+	looksLikeDroppedField bool
 	// volumeNames has the names of all volumes of the pods, and mounts has the mounts of all their containers.
 	volumeNames map[string]bool
 	mounts      []poolMount
@@ -150,8 +151,8 @@ func parseKafka(kafka *apiv1.Kafka) parsedKafka {
 func mergePoolVolumes(k parsedKafka, pool *apiv1.KafkaNodePool, overLimit bool) poolVolumes {
 	kafkaTemplate, poolTemplate := k.kafka.Spec.Kafka.Template, pool.Spec.Template
 	volumeList, err := templating.ForKafkaNode(nil, pool)
-	// list.Kind is the kind of the resource that has the list. It is empty if the pool does not override the Kafka's templated
-	// volumes.
+	// volumeList.Kind is the kind of the resource that defines the templated volumes. It is empty if the pool does not override
+	// the Kafka's templated volumes.
 	if volumeList.Kind == "" {
 		volumeList, err = k.templated, k.parseErr
 	}
@@ -164,7 +165,7 @@ func mergePoolVolumes(k parsedKafka, pool *apiv1.KafkaNodePool, overLimit bool) 
 		return c
 	}
 	if pod != nil {
-		c.hasPodTemplateWithoutList = len(volumeList.Volumes) == 0
+		c.looksLikeDroppedField = len(volumeList.Volumes) == 0
 		for _, v := range pod.Volumes {
 			c.volumeNames[v.Name] = true
 		}

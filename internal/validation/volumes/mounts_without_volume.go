@@ -24,7 +24,7 @@ var mountWithoutVolume = rule.Rule[podTemplate]{
 // pods. A pool without its own pod template inherits the Kafka's volumes, so the rule join-mount-of-no-volume checks such a
 // pool together with its Kafka.
 func checkMountWithoutVolume(p podTemplate) []rule.Finding {
-	if !p.inheritsNoVolumes || p.parseErr != nil {
+	if !p.definesAllVolumes || p.parseErr != nil {
 		return nil
 	}
 	names, existingNamesHint := p.volumeNames(), ""
@@ -40,17 +40,18 @@ func checkMountWithoutVolume(p podTemplate) []rule.Finding {
 			Severity: rule.Refuse, Path: m.pathOfField("name"), DedupKey: m.findingElement(), Value: m.Name,
 			Message: fmt.Sprintf("there is no volume %s, and Kubernetes would reject the pods: add it to %s, or correct the name%s%s",
 				words.Quote(m.Name), p.templatedListPath, existingNamesHint,
-				droppedFieldHint(len(p.templated) > 0 || p.fromAnnotation || p.runBySluice)),
+				// This hint is left out if templated volumes or their annotation exist, or if Sluice runs the pods.
+				droppedFieldHintUnless(len(p.templated) > 0 || p.fromAnnotation || p.runBySluice)),
 		})
 	})
 	return found
 }
 
-// droppedFieldHint returns a hint for a user who may have defined the volume in the field templatedVolumes, which the CRDs
-// before Strimzi 1.2 lack. The API server drops the unknown field before admission sees it. Only clients that ask for strict
-// validation, such as kubectl, get an error.
-func droppedFieldHint(omitHint bool) string {
-	if omitHint {
+// droppedFieldHintUnless returns a hint for a user who may have defined the volume in the field templatedVolumes, which the
+// CRDs before Strimzi 1.2 lack. The API server drops the unknown field before admission sees it. Only clients that ask for
+// strict validation, such as kubectl, get an error. If the caller has ruled out a dropped field, the result is "".
+func droppedFieldHintUnless(ruledOut bool) string {
+	if ruledOut {
 		return ""
 	}
 	return "; before Strimzi 1.2, the API server drops templatedVolumes, so put the list in the annotation " + apiv1.AnnotationPodTemplatedVolumes
@@ -126,7 +127,7 @@ func checkKafkaMountWithoutVolume(in kafkaWithPools) []rule.Finding {
 				continue
 			}
 			reported[element] = true
-			found = append(found, rule.Finding{Severity: rule.Refuse, DependsOnOtherObject: true, Path: at, DedupKey: element, Value: m.name, Message: message + c.droppedFieldHint()})
+			found = append(found, rule.Finding{Severity: rule.Refuse, DependsOnOtherObject: true, Path: at, DedupKey: element, Value: m.name, Message: message + c.hintIfFieldMayBeDropped()})
 		}
 	}
 	return found
@@ -150,17 +151,17 @@ func checkPoolMountWithoutVolume(in poolWithKafka) []rule.Finding {
 			f.Message = fmt.Sprintf("Kafka %s mounts %s in %s, and this pool has no volume with that name: add it here, "+
 				"or give the pool a %s of its own", in.kafka.Name, words.Quote(m.name), m.path(), m.containerField)
 		}
-		f.Message += in.droppedFieldHint()
+		f.Message += in.hintIfFieldMayBeDropped()
 		found = append(found, f)
 	}
 	return found
 }
 
-// droppedFieldHint returns the hint about a dropped templatedVolumes field, or "" if the field cannot have been dropped. The
-// hint applies if Strimzi runs the pods, and they have a pod template without templated volumes. That is how a resource looks
-// after the API server dropped the field, because the enclosing pod template remains.
-func (c poolVolumes) droppedFieldHint() string {
-	return droppedFieldHint(!c.hasPodTemplateWithoutList || c.runBySluice)
+// hintIfFieldMayBeDropped returns the hint about a dropped templatedVolumes field, or "". After the API server has dropped the
+// field, the pods have a pod template but no templated volumes (looksLikeDroppedField). The hint is left out if the pods look
+// different, or if Sluice runs them.
+func (c poolVolumes) hintIfFieldMayBeDropped() string {
+	return droppedFieldHintUnless(!c.looksLikeDroppedField || c.runBySluice)
 }
 
 // mountsWithoutVolume returns the mounts of the pool's pods whose volume does not exist. It skips the pool's own mounts if the

@@ -84,9 +84,9 @@ func workerNodes(podPrefix string, replicas int64) []templating.Node {
 // maxExpandedBytes limits the text in which placeholders are replaced for one resource, summed over all of its nodes.
 const maxExpandedBytes = 2 << 20
 
-// nodesWithinByteLimit returns the nodes for which the placeholders in texts are replaced. Normally these are all nodes. If that
+// limitNodesToCheck returns the nodes for which the placeholders in texts are replaced. Normally these are all nodes. If that
 // would exceed maxExpandedBytes, it returns the first nodes that fit, and the last node.
-func nodesWithinByteLimit(nodes []templating.Node, texts []volumeString) []templating.Node {
+func limitNodesToCheck(nodes []templating.Node, texts []volumeString) []templating.Node {
 	const minBytesPerText = 100 // bytes that an expansion costs, however short the text
 	bytesPerNode := 1
 	for _, t := range texts {

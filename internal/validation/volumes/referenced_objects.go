@@ -40,7 +40,7 @@ func ReferencedObjects(object any, related rule.Related) []Object {
 
 func (p podTemplate) referencedObjects() []Object {
 	var objects []Object
-	nodes := nodesWithinByteLimit(p.nodes, p.volumeStrings)
+	nodes := limitNodesToCheck(p.nodes, p.volumeStrings)
 	for i, v := range p.templated {
 		at := p.templatedListPath.Index(i)
 		kind, name, optional := "", "", false

@@ -30,10 +30,12 @@ func checkInvalidAfterReplacement(p podTemplate) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	// To bound the work, check only one node for each length of node ID, and for each length of pod name.
-	const usesPodName = true
-	nodesForID := nodesWithinByteLimit(representativeNodes(p.nodes, !usesPodName), texts)
-	nodesForPodName := nodesWithinByteLimit(representativeNodes(p.nodes, usesPodName), texts)
+	// To bound the work, representativeNodes keeps one node for each length of node ID. For the texts that contain
+	// {nodePodName}, it must also keep one node for each length of pod name; the constant only names the argument that asks for
+	// this. limitNodesToCheck then drops nodes if the expanded texts would together exceed maxExpandedBytes.
+	const distinguishPodNames = true
+	nodesForID := limitNodesToCheck(representativeNodes(p.nodes, !distinguishPodNames), texts)
+	nodesForPodName := limitNodesToCheck(representativeNodes(p.nodes, distinguishPodNames), texts)
 	for _, t := range texts {
 		if t.kind != kindItemPath && describeInvalidBraces(t.text) != "" {
 			continue // the rule templated-volume-placeholder reports this text

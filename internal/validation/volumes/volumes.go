@@ -39,7 +39,7 @@ type podTemplate struct {
 
 	secretVolumes     map[string]bool   // volumes that the operator may create for the object's Secrets
 	unsupportedFields []*field.Path     // templatedVolumes in pod templates that do not support them, such as Cruise Control's
-	inheritsNoVolumes bool              // the pods get no volumes from another resource
+	definesAllVolumes bool              // the pods get no volumes from another resource
 	runBySluice       bool              // the Kafka is handed over from Strimzi to Sluice, which runs these pods
 	nodes             []templating.Node // the nodes for which placeholders are replaced and checked
 	nodeCount         int64             // the number of nodes; 0 for a Kafka, whose pools decide it
@@ -206,7 +206,7 @@ func templateOfPool(pool *apiv1.KafkaNodePool, related rule.Related) podTemplate
 		mountedElsewhere: map[string]bool{},
 	}
 	p = p.withKafkaTemplate(pool.Spec.Template).withTemplatedVolumes(pool.Annotations)
-	p.inheritsNoVolumes = p.pod != nil
+	p.definesAllVolumes = p.pod != nil
 	if related.Kafka != nil {
 		// A pool inherits each container template that it does not define itself, so the Kafka's mounts in those containers
 		// apply.

@@ -12,8 +12,8 @@ import (
 )
 
 // Decide chooses the next pod to restart in one cluster. A pod needs a restart if it has "drifted", which means that a new pod
-// would get other templated volumes (volumes with per-node placeholders such as {nodeId}). At most one pod is restarted at a
-// time:
+// would get templated volumes that differ from the ones that the pod has. (Templated volumes have per-node placeholders such as
+// {nodeId}.) At most one pod is restarted at a time:
 //
 //   - A pod that never started goes first, because it may keep other pods from becoming ready. Its restart waits only while
 //     another pod is being replaced. It does not wait for Strimzi to reconcile the resources, because Strimzi writes a Kafka's
@@ -22,10 +22,10 @@ import (
 //     pods are ready.
 //
 // Each restart is first written to a restart record. That is an annotation on the pod's owner, the resource that lists its
-// templated volumes. If the new pod still lacks the desired volumes, the restart did not help. No other pod of that owner is
-// then restarted until the desired volumes change or the record is removed. There is one exception: Sluice's pod webhook may
-// not have seen the owner's latest change yet, and so may give the new pod the previous volumes. That pod is restarted once
-// more.
+// templated volumes. If the new pod still lacks the desired volumes, the restart counts as failed, and Sluice restarts no more
+// pods of that owner until the desired volumes change or the record is removed. However, a pod's first restart does not count
+// as failed if the new pod got the owner's previous volumes, because Sluice's pod webhook may not have seen the owner's latest
+// change yet. That pod is restarted once more.
 func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Skipped: true, Reason: why}

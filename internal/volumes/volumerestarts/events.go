@@ -20,7 +20,8 @@ func collectWarnings(c *Cluster, states []*podState, records *restartRecords) []
 	for _, o := range records.owners {
 		var ownerPods []*podState
 		for _, pod := range states {
-			// A pod whose owner is unknown is reported on the Kafka, KafkaConnect or KafkaMirrorMaker2.
+			// volumeList.Kind is the kind of the pod's owner, and is empty if the owner is unknown. Such a pod is reported on
+			// the Kafka, KafkaConnect or KafkaMirrorMaker2.
 			if pod.owner() == o || pod.volumeList.Kind == "" && o.Kind == c.clusterKind() {
 				ownerPods = append(ownerPods, pod)
 			}
@@ -77,8 +78,8 @@ func describeDifferences(differences []podvolumes.Difference) string {
 	return strings.Join(texts, ". ")
 }
 
-func formatVolumeSource(pod corev1.Volume) string {
-	raw, err := json.Marshal(pod.VolumeSource)
+func formatVolumeSource(volume corev1.Volume) string {
+	raw, err := json.Marshal(volume.VolumeSource)
 	if err != nil {
 		return err.Error()
 	}
@@ -143,7 +144,7 @@ func pendingRestartWarnings(c *Cluster, o Owner, ownerPods []*podState) []Warnin
 	for _, pod := range ownerPods {
 		switch {
 		case pod.volumeStatus != volumesDrifted:
-		case !pod.restartAllowed && (c.ownersAreUnreconciled(pod) || pod.differsFromPodSet()):
+		case !pod.restartAllowed && (c.isClusterOrPoolUnreconciled(pod) || pod.differsFromPodSet()):
 			// Strimzi may be about to restart the pod anyway, so no warning is needed. Strimzi 1.2 applies the templatedVolumes
 			// field itself when it reconciles the resources, and every version replaces a pod that differs from its
 			// StrimziPodSet.

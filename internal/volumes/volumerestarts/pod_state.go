@@ -25,7 +25,7 @@ type volumeStatus string
 const (
 	// volumesCurrent means that the pod has all the volumes that a new pod would get.
 	volumesCurrent volumeStatus = "Current"
-	// volumesDrifted means that the pod would get other volumes if it were recreated.
+	// volumesDrifted means that the pod would get different volumes if it were recreated.
 	volumesDrifted volumeStatus = "Drifted"
 	// volumesUnknown means that the pod cannot be checked. Such a pod is not restarted.
 	volumesUnknown volumeStatus = "Unknown"
@@ -52,7 +52,8 @@ type podState struct {
 	id           podvolumes.Identity
 	volumeStatus volumeStatus
 	phase        podPhase
-	// volumeList is the list of templated volumes that applies to the pod. The resource that has the list is the pod's owner.
+	// volumeList is the list of templated volumes that applies to the pod. The resource that defines the list, such as a Kafka
+	// or a KafkaNodePool, is called the pod's owner in this package. That is unrelated to the pod's ownerReferences.
 	volumeList templating.VolumeList
 	// drift lists the volumes that would differ in a new pod.
 	drift []podvolumes.Difference
@@ -113,8 +114,9 @@ func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 	if p.id, err = podvolumes.Identify(p.DesiredPod); err != nil {
 		return nil, err
 	}
-	owners := c.ownersOfPod(p.id)
-	volumeList, err := owners.VolumeListFor(p.id)
+	// The possible owners are the cluster's resource, such as the Kafka, and the pod's node pool, if it has one.
+	possibleOwners := c.possibleOwnersOf(p.id)
+	volumeList, err := possibleOwners.VolumeListFor(p.id)
 	if errors.Is(err, podvolumes.ErrNoOwner) {
 		return nil, err
 	}
@@ -123,12 +125,12 @@ func (p *podState) simulateAdmission(c *Cluster) ([]corev1.Volume, error) {
 		return nil, err
 	}
 	p.restartAllowed = isRestartAllowed(c, p)
-	plan, err := podvolumes.Decide(p.DesiredPod, p.id, owners)
+	plan, err := podvolumes.Decide(p.DesiredPod, p.id, possibleOwners)
 	if err != nil {
 		return nil, err
 	}
-	if !c.ownersAreUnreconciled(p) {
-		if p.overridingVolumes, err = podvolumes.Overridden(p.DesiredPod, p.id, owners); err != nil {
+	if !c.isClusterOrPoolUnreconciled(p) {
+		if p.overridingVolumes, err = podvolumes.Overridden(p.DesiredPod, p.id, possibleOwners); err != nil {
 			return nil, err
 		}
 	}
@@ -174,9 +176,9 @@ func formatMounts(all []podvolumes.Mount) string {
 	return strings.Join(texts, ", ")
 }
 
-// ownersAreUnreconciled reports whether Strimzi has yet to reconcile a pod's owners, so that the pod's entry in the
-// StrimziPodSet may be outdated.
-func (c *Cluster) ownersAreUnreconciled(pod *podState) bool {
+// isClusterOrPoolUnreconciled reports whether Strimzi has yet to reconcile the cluster's resource, such as the Kafka, or the
+// pod's node pool. The pod's entry in the StrimziPodSet may then be outdated.
+func (c *Cluster) isClusterOrPoolUnreconciled(pod *podState) bool {
 	pool := c.Pools[pod.id.Pool]
 	return isUnreconciled(c.clusterResource()) || pool != nil && isUnreconciled(pool)
 }

@@ -99,8 +99,8 @@ func (c *Cluster) owners() []Owner {
 	return out
 }
 
-// ownersOfPod returns the resources that can list the templated volumes of one pod.
-func (c *Cluster) ownersOfPod(id podvolumes.Identity) podvolumes.Owners {
+// possibleOwnersOf returns the resources that can list the templated volumes of one pod.
+func (c *Cluster) possibleOwnersOf(id podvolumes.Identity) podvolumes.Owners {
 	owners := c.Owners
 	owners.Pool = c.Pools[id.Pool]
 	return owners
