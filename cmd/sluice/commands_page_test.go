@@ -38,7 +38,7 @@ This page lists all commands and their flags. To read the same text in a termina
 `
 
 func commandsPage() string {
-	root := newRootCommand()
+	root := newRoot()
 	root.InitDefaultCompletionCmd()
 	var index, sections strings.Builder
 	for _, group := range root.Groups() {

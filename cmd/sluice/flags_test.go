@@ -31,7 +31,7 @@ func TestFlagsOfEarlierReleasesAreStillAccepted(t *testing.T) {
 			if command == "validate" && argument == "--policies=" {
 				argument += "policies.yaml" // every release with this flag refuses an empty value
 			}
-			root := newRootCommand()
+			root := newRoot()
 			root.SetOut(io.Discard)
 			cmd, _, err := root.Find([]string{command})
 			if err == nil {

@@ -10,7 +10,7 @@ import (
 
 func TestHelpFitsATerminalAndListsEveryFlagOnce(t *testing.T) {
 	overview, _, _ := run(t, "", "--help")
-	for _, cmd := range newRootCommand().Commands() {
+	for _, cmd := range newRoot().Commands() {
 		help, _, code := run(t, "", cmd.Name(), "--help")
 		if code != 0 || cmd.GroupID == "" || !cmd.Hidden && !strings.Contains(overview, "\n  "+cmd.Name()+" ") {
 			t.Errorf("%s: exit code %d, group %q in\n%s", cmd.Name(), code, cmd.GroupID, overview)

@@ -10,7 +10,7 @@ func TestHelpSaysKubectlSluiceOnlyWhenRunAsAPlugin(t *testing.T) {
 		"/usr/local/bin/kubectl-sluice": "kubectl sluice",
 		"/opt/kubectl-sluice/sluice":    "sluice",
 	} {
-		root := newRootCommand()
+		root := newRoot()
 		usePluginNameInHelp(root, program)
 		var out strings.Builder
 		root.SetOut(&out)

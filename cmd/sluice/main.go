@@ -23,7 +23,7 @@ func main() {
 
 // execute runs the command line and returns the exit code.
 func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	root := newRootCommand()
+	root := newRoot()
 	usePluginNameInHelp(root, os.Args[0])
 	stripBackquotesForCompletion(root, args)
 	root.SetArgs(args)
@@ -59,7 +59,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	return 1
 }
 
-func newRootCommand() *cobra.Command {
+func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "sluice",
 		Short: "Makes it safe to change Apache Kafka on Kubernetes",

@@ -7,7 +7,7 @@ import (
 )
 
 func TestOperatorHelpListsFlagsAndEnvironmentVariables(t *testing.T) {
-	root := newRootCommand()
+	root := newRoot()
 	var out bytes.Buffer
 	root.SetOut(&out)
 	root.SetArgs([]string{"operator", "--help"})
@@ -22,7 +22,7 @@ func TestOperatorHelpListsFlagsAndEnvironmentVariables(t *testing.T) {
 }
 
 func TestVersionCommandPrintsTheVersion(t *testing.T) {
-	root := newRootCommand()
+	root := newRoot()
 	var out bytes.Buffer
 	root.SetOut(&out)
 	root.SetArgs([]string{"version"})
@@ -48,7 +48,7 @@ func TestInvalidCommandLineFailsAndNamesTheMistake(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			root := newRootCommand()
+			root := newRoot()
 			root.SetArgs(tc.args)
 			root.SetErr(&bytes.Buffer{})
 			err := root.ExecuteContext(t.Context())

@@ -41,7 +41,7 @@ func TestTopicOnlyCommandServesHealthProbesAtTheSamePathsAsStrimzi(t *testing.T)
 func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t *testing.T) {
 	t.Setenv("STRIMZI_NAMESPACE", "")
 	t.Setenv("STRIMZI_MAX_BATCH_SIZE", "-1")
-	root := newRootCommand()
+	root := newRoot()
 	root.SetArgs([]string{options.TopicOnlyScript})
 	root.SetErr(&bytes.Buffer{})
 	err := root.ExecuteContext(t.Context())
@@ -54,7 +54,7 @@ func TestTopicOnlyCommandReportsAllMissingAndInvalidEnvironmentVariablesAtOnce(t
 
 // Strimzi's Deployment runs the script with its path.
 func TestStrimzisContainerArgumentSelectsTheStandaloneTopicController(t *testing.T) {
-	cmd, rest, err := newRootCommand().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
+	cmd, rest, err := newRoot().Find([]string{"/opt/strimzi/bin/topic_operator_run.sh"})
 	if err != nil || len(rest) > 0 || cmd.Name() != options.TopicOnlyScript {
 		t.Fatalf("found %s with %v, %v", cmd.Name(), rest, err)
 	}

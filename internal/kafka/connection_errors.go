@@ -19,21 +19,21 @@ import (
 
 // withCallTimeout limits the context to Config.Timeout, the time for one call of the client.
 func (c *Client) withCallTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, c.timeout, timeoutCause{sentinel: ErrTimeout, after: c.timeout})
+	return context.WithTimeoutCause(ctx, c.timeout, timeoutCauseError{sentinel: ErrTimeout, after: c.timeout})
 }
 
-// timeoutCause is the cause (see context.Cause) of a context that has ended because of one of this package's timeouts.
-type timeoutCause struct {
+// timeoutCauseError is the cause (see context.Cause) of a context that has ended because of one of this package's timeouts.
+type timeoutCauseError struct {
 	// sentinel is the error that errors.Is matches: ErrTimeout or ErrUnreachable.
 	sentinel error
 	after    time.Duration
 }
 
-func (e timeoutCause) Error() string {
+func (e timeoutCauseError) Error() string {
 	return fmt.Sprintf("%v: no answer within %s", e.sentinel, e.after.Round(time.Millisecond))
 }
 
-func (e timeoutCause) Unwrap() error { return e.sentinel }
+func (e timeoutCauseError) Unwrap() error { return e.sentinel }
 
 // classifyError wraps the error of a request in the matching error of this package. previousErr is the error of the previous
 // attempt.
@@ -96,7 +96,7 @@ func hasContextEnded(ctx context.Context) bool {
 // After a timeout of this package, the result includes previousErr, the error of the last attempt.
 func contextEndError(ctx context.Context, previousErr error) error {
 	cause := context.Cause(ctx)
-	if _, isOwnTimeout := errors.AsType[timeoutCause](cause); isOwnTimeout && previousErr != nil {
+	if _, isOwnTimeout := errors.AsType[timeoutCauseError](cause); isOwnTimeout && previousErr != nil {
 		if errors.Is(previousErr, cause) {
 			return previousErr
 		}

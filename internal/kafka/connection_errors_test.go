@@ -65,7 +65,7 @@ func (l late) Done() <-chan struct{} {
 
 func TestCallThatTimesOutWhileDialingReportsATimeoutInsteadOfADialError(t *testing.T) {
 	c := &Client{timeout: time.Minute}
-	ctx := newLate(t, timeoutCause{sentinel: ErrTimeout, after: c.timeout})
+	ctx := newLate(t, timeoutCauseError{sentinel: ErrTimeout, after: c.timeout})
 	cut := &net.OpError{Op: "dial", Err: context.DeadlineExceeded}
 	err := c.classifyError(ctx, cut, errors.New("it did not answer the TLS handshake"))
 	if !errors.Is(err, ErrTimeout) || !strings.Contains(err.Error(), "TLS handshake") || strings.Contains(err.Error(), "dial") {

@@ -19,7 +19,7 @@ import (
 func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	// Brokers hold the request while no controller is active. A third of the call's timeout (10 s by default) is enough for
 	// an election, which takes a few seconds.
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, timeoutCause{sentinel: ErrTimeout, after: c.timeout / 3})
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, timeoutCauseError{sentinel: ErrTimeout, after: c.timeout / 3})
 	defer cancel()
 	// Learn the addresses of the other brokers first, because the only bootstrap server may be the very broker that is cut
 	// off from the controllers.

@@ -231,7 +231,7 @@ func (c *Client) askBroker(ctx context.Context, broker int32, ask func(context.C
 	if err := c.discoverBroker(ctx, broker); err != nil {
 		return err
 	}
-	ctx, cancel = context.WithTimeoutCause(ctx, c.timeout/6, timeoutCause{sentinel: ErrUnreachable, after: c.timeout / 6})
+	ctx, cancel = context.WithTimeoutCause(ctx, c.timeout/6, timeoutCauseError{sentinel: ErrUnreachable, after: c.timeout / 6})
 	defer cancel()
 	return ask(ctx, sender{
 		c:                c,
@@ -267,7 +267,7 @@ func (c *Client) discoverBroker(ctx context.Context, broker int32) error {
 	if c.isDiscovered(broker) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, timeoutCause{sentinel: ErrUnreachable, after: c.timeout / 4})
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, timeoutCauseError{sentinel: ErrUnreachable, after: c.timeout / 4})
 	defer cancel()
 	// Only one goroutine asks for the brokers at a time, and all waiting goroutines check for their broker after each response.
 	// With a plain mutex, they would queue behind a goroutine that asks again for an unlisted broker, and whose request may

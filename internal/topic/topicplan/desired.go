@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// BrokerDefault, as a partition count or replication factor, makes Kafka use its num.partitions or default.replication.factor
+// BrokerDefault is the partition count or replication factor that makes Kafka use its num.partitions or default.replication.factor
 // (KIP-464).
 const BrokerDefault = -1
 
