@@ -110,17 +110,18 @@ const (
 	// AnnotationExternalAccess and AnnotationBrokerMetrics set to "true" on a Kafka opt in to settings that Sluice 0.2.0 ignored:
 	// the listener settings for external access, and metricsConfig, respectively. The opt-in keeps an upgrade of Sluice from
 	// opening ports or restarting brokers. Sluice records an opt-in by setting the same annotation on the cluster's headless
-	// Service. If a cluster has none of these settings, Sluice records the opt-in without asking the user: the upgrade changes
-	// nothing there, and a user who adds the settings later expects them to take effect.
+	// Service. A cluster that uses none of these settings is opted in automatically, because an upgrade cannot change its
+	// behavior. Settings that a user adds to that cluster later therefore take effect without the annotation.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
 	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the Kafka's status has
 	// listed as addresses of that listener. These hosts stay in the brokers' certificates.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
-	// AnnotationPrecedence is set by Sluice on Services. It records which one wins if a listener's configuration and a Service
-	// template set the same annotation or label. On an external Service, which belongs to one listener, AnnotationPrecedence is
-	// just "template" if the template wins. On the headless Service, AnnotationPrecedence is a list for all listeners, such as
-	// "outside=template legacy=listener", which survives if the external Services are deleted.
+	// AnnotationPrecedence is set by Sluice on Services. A listener's configuration and a Service template can give different
+	// values to the same annotation or label, and AnnotationPrecedence records which of these two sources takes precedence. On
+	// an external Service, which belongs to one listener, the value is "template" if the template takes precedence. On the
+	// headless Service, the value is a list of LISTENER_NAME=SOURCE entries, such as "public=template vpn=listener" for
+	// listeners named public and vpn. That list survives if the external Services are deleted.
 	AnnotationPrecedence = "sluice.dev/precedence"
 	// AnnotationAddressTypes on a broker's ConfigMap lists the types of the broker's external addresses, such as
 	// "ExternalIP/IPv4".

@@ -91,8 +91,10 @@ func (c *Controller) manageCluster(cluster connection.Cluster, blocker *connecti
 			delete(c.unassigned, k)
 			c.missingKafkaHandler.forget(k)
 			c.removeFromOtherLoops(l, k)
-			const initialList = true // the KafkaTopic gets a low priority, unless it has an unreconciled change
-			l.reconciler.Observe(t, initialList)
+			// Queue the KafkaTopic like one from the informer's initial list: with a low priority, unless it has an
+			// unreconciled change.
+			const asIfInInitialList = true
+			l.reconciler.Observe(t, asIfInInitialList)
 		case l.predecessor != nil && l.predecessor.index.Has(k):
 			// Release queues the removal of Sluice's finalizer. The old loop may end before it has removed the finalizer.
 			l.reconciler.Release(t)
@@ -130,8 +132,9 @@ func (c *Controller) stopManagingCluster(id string, dropFinalizers bool) (found 
 			l.reconciler.Release(t) // queues the removal of the finalizer
 		} else {
 			l.reconciler.Forget(k) // drops the KafkaTopic from the loop, and leaves its finalizer
-			// If the Kafka was deleted, the finalizer must not keep the KafkaTopic from being deleted. The handler
-			// removes it only from a KafkaTopic that no loop handles, which is the case after Forget.
+			// If the Kafka was deleted, the finalizer must not block the deletion of the KafkaTopic, so missingKafkaHandler
+			// removes the finalizer. That handler accepts only KafkaTopics that belong to no loop. Forget has just taken this
+			// KafkaTopic out of its loop.
 			const inNoLoop = true
 			c.missingKafkaHandler.enqueueIfStuck(t, inNoLoop)
 		}

@@ -53,7 +53,7 @@ func TestKafkaTopicDeletionMissedByTheWatchIsVerifiedBeforeTheTopicIsDeleted(t *
 	}
 }
 
-func TestTopicIsDeletedWithoutAskingKubernetesAgainWhenTheWatchSawTheDeletion(t *testing.T) {
+func TestDeleteEventDeletesTheTopicWithoutAnotherKubernetesRead(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
 	e.Create(aTopic("orders"))
 	e.turn()

@@ -153,15 +153,15 @@ func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) cor
 		hostOfListener(s.endpointsInConfigMap(n.Pod), port))
 }
 
-// nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. Normally they come from the Node
-// object. If the operator may not read Nodes, it returns the host IPs in the pod's status instead. s.RacksUnreadable is true in
-// that case, because racks are read from Nodes too.
+// nodeAddressesOf returns the addresses of the Kubernetes node that the named pod runs on. If the operator may read Nodes, the
+// addresses come from the Node object. Otherwise they are the host IPs in the pod's status.
 func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
 	pod := s.Pods[name]
 	switch {
 	case !IsLive(pod):
 		return nil
-	case !s.RacksUnreadable: // the operator may read Nodes
+	// Racks come from the labels of Nodes, so this case means that the operator may read Nodes.
+	case !s.RacksUnreadable:
 		return s.NodeAddresses[pod.Spec.NodeName]
 	}
 	addresses := []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}
@@ -260,9 +260,9 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	return pod.CreationTimestamp.Time
 }
 
-// skipForbiddenCertificates lets a pod start without waiting for its certificate if the CA's name constraints forbid one of the
-// pod's hosts. Such a certificate would never be issued.
-func (p *Plan) skipForbiddenCertificates(s *State) {
+// skipWaitForForbiddenCertificates lets a pod start without waiting for its certificate if the CA's name constraints forbid
+// one of the pod's hosts. Such a certificate would never be issued.
+func (p *Plan) skipWaitForForbiddenCertificates(s *State) {
 	for i := range p.Nodes {
 		n := &p.Nodes[i]
 		n.mayAwaitCertificate = n.mayAwaitCertificate &&

@@ -29,7 +29,7 @@ func TestBrokerStartsWithoutWaitingWhenCANameConstraintsForbidItsAddress(t *test
 	for forbidden, want := range map[string]string{"192.0.2.2": "OUT-9095://192.0.2.2:32000", "192.0.2.3": ""} {
 		p, s := uncertifiedNodePort()
 		p.Certificates.ForbiddenHosts = []string{forbidden}
-		p.skipForbiddenCertificates(s)
+		p.skipWaitForForbiddenCertificates(s)
 		if cm, missing := p.Nodes[0].configMapWithNodeAddress(s); cm.Data[brokerpod.KeyAdvertised] != want || missing == "" {
 			t.Errorf("with %s forbidden, the pod gets %q and lacks %q", forbidden, cm.Data[brokerpod.KeyAdvertised], missing)
 		}

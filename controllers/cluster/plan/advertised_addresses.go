@@ -88,7 +88,7 @@ func (p *Plan) compareAddresses(s *State, n *Node, file brokerconfig.File, obser
 	}
 	if hosts := p.changedLoadBalancers(n, pod, file); hosts != nil {
 		// Count the pod as up to date, so that it is restarted only under the rules at the top of this file.
-		n.revisionFromSpec = brokerpod.Revision(pod)
+		n.targetRevision = brokerpod.Revision(pod)
 		desired = withHosts(desired, hosts)
 	}
 	if difference := describeAddressDifference(running, desired); difference != "" {
@@ -113,7 +113,7 @@ func (p *Plan) compareAddresses(s *State, n *Node, file brokerconfig.File, obser
 // difference between the running pod and the next pod. Otherwise it returns nil, because any other change restarts the
 // broker anyway.
 func (p *Plan) changedLoadBalancers(n *Node, pod *corev1.Pod, file brokerconfig.File) map[int64]string {
-	if n.revisionFromSpec == brokerpod.Revision(pod) {
+	if n.targetRevision == brokerpod.Revision(pod) {
 		return nil
 	}
 	running, oldHosts, newHosts := n.configuredEndpoints(), map[int64]string{}, map[int64]string{}

@@ -13,7 +13,7 @@ import (
 // This file keeps the set of KRaft controllers of a cluster from changing. The controllers are the voters of a static quorum,
 // and the configuration of each node lists them in controller.quorum.voters. If the voters changed, new controllers could elect
 // a leader that lacks the metadata, and brokers would stop serving the partitions that this leader does not know. The admission
-// webhook refuses such a change, and refuseControllerChanges prevents it if the webhook was off.
+// webhook refuses such a change, and keepCurrentControllers prevents it if the webhook was off.
 
 // describeDeletedControllerPools returns an error message for each pool of controllers that is gone because a user deleted it
 // and removed its finalizer. Such a pool is recognized by its controllers' ConfigMaps, which still exist. Continuing without
@@ -37,9 +37,10 @@ func (s *State) describeDeletedControllerPools() []string {
 	return faults
 }
 
-// refuseControllerChanges reverts any change to a pool that would add or remove controllers. Such a pool keeps its current
-// roles and controllers. The method edits only l, the planned assignment of node IDs to pools.
-func (l *nodeAssignment) refuseControllerChanges(s *State) {
+// keepCurrentControllers ignores each change to a pool's spec that would add or remove controllers: the pool keeps its current
+// roles and controllers, and its field refusal tells the user why. The method edits only l, the planned assignment of node IDs
+// to pools, and not the KafkaNodePool.
+func (l *nodeAssignment) keepCurrentControllers(s *State) {
 	if s.Kafka.Status.ClusterID == "" || l.canDesiredControllersBeVoters(s) {
 		return
 	}
@@ -63,9 +64,10 @@ func (l *nodeAssignment) refuseControllerChanges(s *State) {
 //   - Normally, the nodes' configuration already lists voters. The pools must ask for exactly these voters, and no existing
 //     node may gain or lose the controller role.
 //   - A new cluster may have any controllers.
-//   - Otherwise the cluster is being restored from its disks, or its pools were deleted and applied again. No pool's status may
-//     list controllers yet, and all existing controller disks must be used. If there are such disks, the controllers that have
-//     them must be a majority: two old controllers may be joined by one new controller, but not by two.
+//   - Otherwise the cluster is being restored from its disks, or its pools were deleted and applied again. The result is false
+//     if a pool's status already lists controllers, or if an existing controller disk would be left unused. If such disks exist,
+//     the controllers that have them must also be a majority: two old controllers may be joined by one new controller, but
+//     not by two.
 func (l *nodeAssignment) canDesiredControllersBeVoters(s *State) bool {
 	if voters := s.voters(); len(voters) > 0 {
 		return slices.Equal(voters, l.controllerIDs()) && !slices.ContainsFunc(l.pools, func(n poolNodes) bool {

@@ -126,7 +126,7 @@ func assignNodes(s *State, registration observed.Value[observed.Registration], r
 	for i := range out.pools {
 		out.pools[i].Assignment = assigned[out.pools[i].pool.Name]
 	}
-	out.refuseControllerChanges(s)
+	out.keepCurrentControllers(s)
 	s.findLeavingNodes(&out, current)
 	if answered {
 		s.findStaleRegistrations(&out, current, registered)

@@ -75,7 +75,7 @@ func (p *Plan) chooseParts(s *State, n *Node, file brokerconfig.File, observatio
 		n.Next.Pod, n.Err = brokerpod.Pod(n.input)
 	}
 	if n.Err == nil {
-		n.revisionFromSpec = brokerpod.Revision(n.Next.Pod)
+		n.targetRevision = brokerpod.Revision(n.Next.Pod)
 	}
 	n.pvcsOfVolumesAddedBack = s.pvcsOfVolumesAddedBack(n)
 	if len(p.Problems) > 0 || n.Err != nil || n.Incomplete || s.changeEndangersDisks(n, observation) {

@@ -14,16 +14,16 @@ import (
 )
 
 // This file decides which pods need a restart, and why. A revision is a hash that identifies a pod's configuration. A pod is
-// outdated if its revision differs from Node.revisionFromSpec, the revision that the Kafka and the pool ask for. Normally that is
+// outdated if its revision differs from Node.targetRevision, the revision that the Kafka and the pool ask for. Normally that is
 // also the revision of Node.Next.Pod, the pod that would replace the outdated pod. But while the node must not change, Next.Pod
-// is nil and only revisionFromSpec is set. The pod is then reported as outdated, but is not restarted.
+// is nil and only targetRevision is set. The pod is then reported as outdated, but is not restarted.
 
 // outdatedPods names the pods that have yet to be restarted.
 func (p *Plan) outdatedPods(s *State) []string {
 	var outdated []string
 	for _, n := range p.Nodes {
 		pod := s.Pods[n.Pod]
-		if IsLive(pod) && !n.restartLosesMetadata && n.revisionFromSpec != "" && n.revisionFromSpec != brokerpod.Revision(pod) ||
+		if IsLive(pod) && !n.restartLosesMetadata && n.targetRevision != "" && n.targetRevision != brokerpod.Revision(pod) ||
 			s.isRestartRequested(n) || n.addressChange.causesRestart {
 			outdated = append(outdated, n.Pod)
 		}
@@ -45,7 +45,7 @@ func (p *Plan) NeedsRestart(s *State) bool {
 // certificate or another object that it needs.
 func (n Node) revisionAfterRestart(pod *corev1.Pod) string {
 	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.restartLosesMetadata ||
-		n.revisionFromSpec == brokerpod.Revision(pod)) {
+		n.targetRevision == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
 	}
 	if n.Next.Pod == nil {

@@ -55,8 +55,9 @@ type Plan struct {
 	ScaleDown scaledown.Decision
 	// HeldMessage says why a scale-down is blocked; empty if it is not.
 	HeldMessage string
-	// Departure is the decision about the leaving brokers: which to unregister, which are already unregistered, and which
-	// cannot be unregistered until they have stopped, are fenced, and are found to be still empty.
+	// Departure is stage 3 of a scale-down, which package scaledown calls Removal. It says which leaving brokers to
+	// unregister, which are already unregistered, and which cannot be unregistered until they have stopped, are fenced, and
+	// are found to be still empty.
 	Departure scaledown.Removal
 	// Restored has the brokers whose removal is undone because they got replicas in the meantime. It maps each broker ID to the
 	// name of its pool.
@@ -75,8 +76,8 @@ type Plan struct {
 	pendingConfigs []string
 	// Nodes are the desired Kafka nodes, sorted by ID.
 	Nodes []Node
-	// Removed are the nodes that this reconciliation drops from their pool's status, sorted by ID. Their pods are deleted only
-	// after that.
+	// Removed is stage 2 of a scale-down: the nodes that this reconciliation drops from their pool's status, sorted by ID.
+	// Their pods still exist, and are deleted in stage 3.
 	Removed []nodepool.Node
 	// Cordoned are all brokers that must take no new replicas.
 	Cordoned map[int32]bool
@@ -103,10 +104,11 @@ type Node struct {
 	// must not change, or if no pod can be rendered, in which case Err says why.
 	Next brokerpod.Parts
 	Err  error
-	// revisionFromSpec is the revision that the Kafka and the pool ask for, even if the node cannot be restarted with it yet. A
-	// revision is a hash that identifies a pod's configuration. A changed load balancer address has its own restart rules (see
-	// addressChange), so in that case revisionFromSpec is set to the revision of the running pod.
-	revisionFromSpec string
+	// targetRevision is the revision (a hash of a pod's configuration) that the running pod must have to count as up to date.
+	// Normally it is the revision that the Kafka and the pool ask for, even if the node cannot be restarted yet. If only a
+	// load balancer's address has changed, the running pod keeps counting as up to date, so targetRevision is that pod's own
+	// revision. addressChange then decides when to restart the pod.
+	targetRevision string
 	// parts are the parts that the node uses until its next restart. configMap, pvcs and DesiredPod are derived from them. So
 	// DesiredPod is the pod to create if the node's pod is missing right now. Normally that is the pod that the node last ran
 	// with. For a node that is new or is being restarted, it is Next.Pod.
@@ -149,12 +151,12 @@ type Node struct {
 type Options struct {
 	// OperatorNamespace is the namespace whose operator pods may connect to all nodes.
 	OperatorNamespace string
-	// EmptyFor is how long a cordoned broker must be observed empty before it is removed, and
-	// EmptyForUncordoned is that time for a broker that cannot be cordoned.
+	// EmptyFor is how long a scale-down must observe a cordoned broker without replicas before it removes the broker.
+	// EmptyForUncordoned is that waiting time for a broker that cannot be cordoned.
 	EmptyFor, EmptyForUncordoned time.Duration
-	// NobodyMoves reports that nobody moves replicas for KafkaRebalances, because the operator's rebalance controller is off.
+	// NobodyMoves is true if the operator's rebalance controller is turned off, so that no KafkaRebalance is executed.
 	NobodyMoves bool
-	// AssignsUsers reports that the platform, such as OpenShift, assigns the Unix user IDs of pods.
+	// AssignsUsers is true if the platform, such as OpenShift, chooses the Unix user ID (runAsUser) of each pod.
 	AssignsUsers bool
 	// AllowPrivileged permits pods that do not meet the restricted Pod Security Standard.
 	AllowPrivileged bool
@@ -182,10 +184,9 @@ type Evidence struct {
 	RefusedOptions map[string]string
 }
 
-// UpdateEvidence stores in e what the next plan needs to know from this plan. Packages scaledown and autorebalance each return
-// that state in a field named Memory. The next call of Decide passes it back to them, as PreviousEvidence and as RetryState
-// respectively.
+// UpdateEvidence stores in e the observations that the next call of Decide needs from this plan.
 func (p *Plan) UpdateEvidence(e *Evidence) {
+	// ScaleDown.Memory says since when brokers have been empty. Rebalance.Memory has the failed automatic rebalances.
 	e.scaleDown, e.rebalance, e.demotionWaitStart = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotionWaitStart
 	e.addressChanges = p.addressChanges()
 }
@@ -236,7 +237,7 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.decideListeners(s, observation.At)
 	p.decideCertificates(s, observation.At, opts.Domain)
 	p.awaitBootstrapCertificates()
-	p.skipForbiddenCertificates(s)
+	p.skipWaitForForbiddenCertificates(s)
 	p.updateAddressChangeTimers(s, evidence.addressChanges, observation.At)
 	return p
 }
@@ -251,8 +252,8 @@ type Outcome struct {
 	RebalanceUnchanged bool
 }
 
-// After returns a copy of the plan that reflects what could not be carried out. The rest of the reconciliation, including the
-// status update, uses this copy.
+// After returns the plan as it stands after the attempt to carry it out: a copy of p that includes the failures in o. The rest
+// of the reconciliation, including the status update, uses this copy.
 func (p *Plan) After(s *State, o Outcome) *Plan {
 	after := *p
 	after.NotStarted, after.Nodes = o.NotStarted, slices.Clone(p.Nodes)
@@ -267,9 +268,9 @@ func (p *Plan) After(s *State, o Outcome) *Plan {
 	return &after
 }
 
-// mustRemovalsWait reports whether no node may be removed yet: a broker is not known to be empty, the removal waits for a
-// rebalance, or the resources are invalid.
-func (p *Plan) mustRemovalsWait() bool {
+// areNodeRemovalsBlocked reports whether all nodes must stay for the time being: a broker is not known to be empty, the
+// scale-down waits for a rebalance, or the resources are invalid.
+func (p *Plan) areNodeRemovalsBlocked() bool {
 	// RemovalWaits is a message that says why empty brokers must wait for a rebalance, or "".
 	return len(p.ScaleDown.Held) > 0 || p.Rebalance.RemovalWaits != "" || len(p.Problems) > 0
 }
@@ -277,7 +278,7 @@ func (p *Plan) mustRemovalsWait() bool {
 // decideNodes sets the desired, the removed and the cordoned nodes. While any removal has to wait, no node is removed and no
 // node loses the broker role, but new nodes are still added.
 func (p *Plan) decideNodes(s *State) {
-	removalsWait := p.mustRemovalsWait()
+	removalsWait := p.areNodeRemovalsBlocked()
 	for _, n := range p.nodeAssignment.pools {
 		desired := n.Desired
 		if removalsWait && len(n.Removed) > 0 {
@@ -326,8 +327,9 @@ func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 // NeedsWrites reports whether carrying out the plan writes anything to Kubernetes. If so, the caller plans again from uncached
 // reads. Status fields that only inform the user do not count as writes.
 func (p *Plan) NeedsWrites(s *State) bool {
-	// ControllerPods returns only the controller pods that need the permission to format their disks, and those that are done
-	// with the permission and need it taken away.
+	// A controller without a metadata log formats its disk only after the operator has annotated its pod with
+	// sluice.dev/start. The pods in awaitingFormatting wait for that annotation. The pods in doneFormatting are ready, so the
+	// annotation has to be removed from them.
 	awaitingFormatting, doneFormatting := p.ControllerPods(s)
 	changes, err := p.Changes(s)
 	if err != nil || changes.Any() || len(p.Certificates.Reissue)+len(awaitingFormatting)+len(doneFormatting) > 0 ||

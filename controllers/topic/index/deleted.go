@@ -40,7 +40,7 @@ func (x *Index) Delete(lastVersion *apiv1.KafkaTopic, unconfirmed bool) (kept bo
 	var manager Manager
 	if old := x.entries.get(k); old != nil && old.topic.UID == lastVersion.UID {
 		finalizing = finalizing || old.finalizing
-		manager = old.managerIfSelf()
+		manager = old.ownManagerRecord()
 		if compareVersions(lastVersion, old.topic) < 0 {
 			// The index has a newer version than the delete event: the response to Sluice's own write. Prefer that version,
 			// because its status names the managed topic.

@@ -83,8 +83,8 @@ func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.fromOtherCluster[client.ObjectKeyFromObject(t)] = t.UID
 }
 
-// managerIfSelf returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
-func (e *entry) managerIfSelf() Manager {
+// ownManagerRecord returns the topic's Manager if the entry's KafkaTopic is that manager, and otherwise the zero value.
+func (e *entry) ownManagerRecord() Manager {
 	if m := e.claims.manager; m.UID == e.topic.UID {
 		return m
 	}

@@ -14,7 +14,9 @@ import (
 type Subject struct {
 	topicplan.ActionInput
 	Priority batch.Priority
-	// Manager is set if this process has seen the KafkaTopic manage its topic. Otherwise it is the zero value.
+	// Manager has the UID of this KafkaTopic and the ID of its topic, if this process has seen the KafkaTopic manage the
+	// topic. Otherwise it is the zero value. Several KafkaTopics can name the same topic, but only one of them, the manager,
+	// may change or delete the topic.
 	Manager Manager
 	// Unconfirmed reports that the resource seems to be deleted, but that the watch missed the delete event, so the API server
 	// has to be asked.
@@ -49,7 +51,7 @@ func (x *Index) Subjects(b batch.Batch[types.NamespacedName]) iter.Seq[Subject] 
 				s.ActionInput, s.Manager, s.Unconfirmed = x.actionInputForDeleted(deleted[0]),
 					deleted[0].manager, deleted[0].unconfirmed
 			} else if e := x.entries.get(k); e != nil {
-				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.managerIfSelf()
+				s.ActionInput, s.Manager = x.actionInput(e, claims[:0]), e.ownManagerRecord()
 				claims = s.Claims
 			}
 			// ClaimedName is the name of the topic in Kafka: status.topicName, or else the name that the spec asks for.

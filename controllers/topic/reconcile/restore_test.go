@@ -9,7 +9,7 @@ import (
 
 // A restored resource begins at generation 1 again, so its status may seem to be about a spec that
 // was never sent to Kafka.
-func TestMisspelledConfigIsReportedEvenIfARestoredStatusSaysReady(t *testing.T) {
+func TestKafkaTopicRestoredWithReadyStatusStillReportsAMisspelledConfig(t *testing.T) {
 	e := newEnv(t)
 	e.hostedBy(&service{fixed: []string{"retention.millis"}})
 	e.Create(aTopic("balances", config("retention.ms", "-1"), annotation(apiv1.AnnotationDeletionPolicy, "retain")))

@@ -20,6 +20,7 @@ const (
 // planPath is the file in which the plan is saved, and isNewPlan is false if the plan is being resumed. resumable reports whether
 // that file must be kept, so that running the same command again can continue the plan.
 func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Proposal, isNewPlan bool) (resumable bool, err error) {
+	// The executor's method Turn runs one iteration: it observes Kafka, and starts or cancels reassignments.
 	r := &execution{
 		Command: c, planPath: planPath, engine: moves.Engine{RunIteration: executor.New(c.Kafka, p, c.Clock).Turn},
 		settings: executor.Settings{Throttle: c.Options.Throttle, Stop: c.Options.Stop},
@@ -30,7 +31,7 @@ func (c *Command) execute(stop <-chan struct{}, planPath string, p *proposal.Pro
 		// A running rebalance starts a reassignment at least once per maxGapBetweenMoves, so a competing rebalance shows itself
 		// within that time.
 		r.conflictWindowEnd = c.Clock.Now().Add(maxGapBetweenMoves)
-		r.expectedOtherMoves = c.countCopiesToRemovedBrokers(c.latestSnapshot)
+		r.toleratedOtherMoves = c.countCopiesToRemovedBrokers(c.latestSnapshot)
 	}
 	isTerminal := c.Console.Columns != nil
 	if r.settings.Stop {
@@ -68,13 +69,14 @@ type execution struct {
 	// start, this execution stops if it sees reassignments of another tool. stoppedForConflict is true if that has happened.
 	conflictWindowEnd  time.Time
 	stoppedForConflict bool
-	// expectedOtherMoves counts other tools' reassignments that do not cause such a stop. They were already adding replicas
-	// to the brokers being removed when this execution started, and could not be canceled.
-	expectedOtherMoves int
-	// onlyOfflineSince is the time since which all partitions that are left to move have been offline. It is zero if any of them
-	// has a leader. stoppedForOffline is true if the plan is being stopped because they stayed offline for too long.
-	onlyOfflineSince  time.Time
-	stoppedForOffline bool
+	// toleratedOtherMoves is how many reassignments of other tools may run without counting as a conflict. These reassignments
+	// were already adding replicas to the brokers being removed when this execution started, and could not be canceled.
+	toleratedOtherMoves int
+	// allRemainingOfflineSince is the time since which all partitions that are left to move have been offline. It is zero if
+	// any of them has a leader. stoppedForOffline is true if the plan is being stopped because they stayed offline for too
+	// long.
+	allRemainingOfflineSince time.Time
+	stoppedForOffline        bool
 	// resumable is true if the execution has ended with partitions left to move or throttles left to remove. Running the same
 	// command again finishes that work.
 	resumable bool
@@ -105,7 +107,7 @@ func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
 	case result.State != moves.Moving && result.State != moves.Stopping:
 		return 0, true, r.reportEnd(result)
 	case r.settings.Stop, r.reportedOutOfDate:
-	case result.Progress.OthersMoving > r.expectedOtherMoves && r.Clock.Now().Before(r.conflictWindowEnd):
+	case result.Progress.OthersMoving > r.toleratedOtherMoves && r.Clock.Now().Before(r.conflictWindowEnd):
 		r.settings.Stop = true
 		r.stoppedForConflict = true
 		r.view.say("Somebody else has begun to move replicas at the same time: stopping.")

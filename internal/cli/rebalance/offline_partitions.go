@@ -26,17 +26,17 @@ const (
 var errOnlyOfflineLeft = errors.New("only offline partitions are left")
 
 // hasOfflineWaitTimedOut reports whether all partitions that are left to move have had no leader for at least offlineTimeout. It
-// records the start of that wait in r.onlyOfflineSince.
+// records the start of that wait in r.allRemainingOfflineSince.
 func (r *execution) hasOfflineWaitTimedOut(p executor.Progress) bool {
 	remaining := p.Partitions - p.Finished - p.Skipped
 	if !slices.ContainsFunc(p.Waits, func(w executor.Wait) bool { return w.Reason == executor.NoLeader && w.Partitions >= remaining }) {
-		r.onlyOfflineSince = time.Time{}
+		r.allRemainingOfflineSince = time.Time{}
 		return false
 	}
-	if r.onlyOfflineSince.IsZero() {
-		r.onlyOfflineSince = r.Clock.Now()
+	if r.allRemainingOfflineSince.IsZero() {
+		r.allRemainingOfflineSince = r.Clock.Now()
 	}
-	return r.Clock.Since(r.onlyOfflineSince) >= offlineTimeout
+	return r.Clock.Since(r.allRemainingOfflineSince) >= offlineTimeout
 }
 
 // warnAboutOfflineMoves warns, before anything moves, if plan p adds a replica to an offline partition, which has no leader to

@@ -54,7 +54,7 @@ func TestRollbackFileCoversAllPlansOfAResumedRebalance(t *testing.T) {
 	w.hasLayout(before)
 }
 
-func TestInterruptedRebalanceCanBeRolledBackOnceTheStopFlagHasEndedIt(t *testing.T) {
+func TestRollbackOfInterruptedRebalanceIsRefusedUntilTheUserRunsStop(t *testing.T) {
 	w := newWorld(t)
 	before := w.layout()
 	w.stopWhen(removal(1), func() bool { return w.on(1) < 15 })

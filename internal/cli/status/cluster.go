@@ -64,11 +64,11 @@ func (c *cluster) runBy() string {
 	switch {
 	case len(c.PodSets) > 0:
 		return runByStrimzi
-	case c.Kafka.HandedOver():
+	case c.Kafka.HandedOver(): // handed over to Sluice, with the annotation sluice.dev/managed
 		return runBySluice
-	// An operator has written a status, and the Kafka lacks the annotation that lets Sluice run it. c.ObservedAt is the time at
-	// which the StrimziPodSets were listed, and is zero if that request failed. Assume Strimzi after such a failure, or if the
-	// cluster is so new that its StrimziPodSets may not exist yet.
+	// Assume that Strimzi runs a Kafka that has a status but was not handed over to Sluice, if there is a reason why no
+	// StrimziPodSets were found: either listing them failed (c.ObservedAt is zero), or the cluster is so new (it has no
+	// cluster ID) that they may not exist yet.
 	case len(c.Kafka.Status.Conditions) > 0 && (c.ObservedAt.IsZero() || c.Kafka.Status.ClusterID == ""):
 		return runByStrimzi
 	}
@@ -234,7 +234,7 @@ func (c *cluster) explainNotReady() Item {
 }
 
 func (c *cluster) stepsForNotReady(item Item) []Step {
-	if steps := c.stepsForCondition(item); len(steps) > 0 {
+	if steps := c.stepsForListenerOrQuota(item); len(steps) > 0 {
 		return steps
 	}
 	clusterSelector := apiv1.LabelCluster + "=" + c.name
@@ -255,9 +255,9 @@ func (c *cluster) stepsForNotReady(item Item) []Step {
 	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", clusterSelector, "-o", "wide")}
 }
 
-// stepsForCondition returns the steps to suggest for a problem with a listener or a ResourceQuota, and nil for any other
+// stepsForListenerOrQuota returns the steps to suggest for a problem with a listener or a ResourceQuota, and nil for any other
 // problem. The Kafka can report these problems in a Warning condition as well as in its Ready condition.
-func (c *cluster) stepsForCondition(item Item) []Step {
+func (c *cluster) stepsForListenerOrQuota(item Item) []Step {
 	switch item.Reason {
 	case reasonLoadBalancerHeld, "ServiceTemplateConflict", "ListenerEntryUnused":
 		return []Step{c.step("Correct the listener in the manifest, or in the resource itself:", "edit", "kafka", c.name)}
@@ -291,7 +291,7 @@ func (c *cluster) addWarning(r *ClusterReport, item Item) {
 		c.addSteps(&item, c.stepsToCancelScaleDown()...)
 		r.Waiting = append(r.Waiting, item)
 	default:
-		c.addSteps(&item, c.stepsForCondition(item)...)
+		c.addSteps(&item, c.stepsForListenerOrQuota(item)...)
 		item.isRedundant = item.Reason == reasonKafkaUnreachable && c.reportsPodsNotReady() && c.hasTooFewPodsToAnswer() ||
 			slices.ContainsFunc(r.Waiting, func(other Item) bool { return other.Reason == item.Reason && other.Message == item.Message })
 		r.Warnings = append(r.Warnings, item)

@@ -133,7 +133,7 @@ func TestStalledConsumerGroupIsReportedEvenIfNothingIsProduced(t *testing.T) {
 	w.expectVerdict(t, top.StalledGroup, "behind on orders-0", describeReader)
 }
 
-func TestDemotedBrokerIsLabeledIfItsConfigCanBeRead(t *testing.T) {
+func TestTopMarksDemotedBrokersAndStillWorksIfDescribeConfigsIsDenied(t *testing.T) {
 	w := newWorld()
 	if err := w.kafka.MarkDemoted(t.Context(), []int32{2}, true); err != nil {
 		t.Fatal(err)

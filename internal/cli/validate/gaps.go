@@ -227,9 +227,9 @@ func (m *manifest) incompleteReason() string {
 	return ""
 }
 
-// noteIncomplete counts the partly checked manifests by reason. It also returns a single note that names the first file for each
-// reason.
-func noteIncomplete(contents []fileContent) (counts map[string]int, note []Message) {
+// summarizePartlyChecked counts the partly checked manifests by reason. It also returns a single note that names the first file
+// for each reason.
+func summarizePartlyChecked(contents []fileContent) (counts map[string]int, note []Message) {
 	counts, firstFile := map[string]int{}, map[string]string{}
 	count := func(reason, file string) {
 		if counts[reason]++; counts[reason] == 1 {

@@ -144,9 +144,9 @@ func (m *Message) isAboutClusterDefault() bool {
 	return m.Kind == apiv1.KindKafka && (len(m.recordLosses) > 0 || m.Rule == "kafka-default-deletes-records")
 }
 
-// addLossFigures counts the records that each reported change would delete, and appends the result to the change's message. For a
-// changed cluster-wide default, the count is marked as incomplete if some topics could not be checked.
-func (k *liveKafka) addLossFigures(ctx context.Context, messages []Message) {
+// addLostRecordCounts counts the records that each reported change would delete, and appends the result to the change's
+// message. For a changed cluster-wide default, the count is marked as incomplete if some topics could not be checked.
+func (k *liveKafka) addLostRecordCounts(ctx context.Context, messages []Message) {
 	describeUncheckedTopics := sync.OnceValue(func() string {
 		if k.cluster == nil {
 			return ""

@@ -94,9 +94,9 @@ type indirectChangeFinder struct {
 	placeholders []string
 }
 
-// noteNotCompared returns a note for each changed file that can affect Kafka resources in a way that this command does not
+// noteUncomparedFiles returns a note for each changed file that can affect Kafka resources in a way that this command does not
 // evaluate.
-func noteNotCompared(old, current revision, removed *removalChecker) (notes []Message) {
+func noteUncomparedFiles(old, current revision, removed *removalChecker) (notes []Message) {
 	if len(old.files) == 0 || slices.Contains(current.paths, Stdin) {
 		return nil
 	}

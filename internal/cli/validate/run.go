@@ -77,7 +77,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 			report.Skipped[category] += n
 		}
 	}
-	incomplete, note := noteIncomplete(contents)
+	incomplete, note := summarizePartlyChecked(contents)
 	report.PartlyCheckedByReason, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests),
 		noteRemovedKinds(report.Skipped), noteOversizedOldFiles(oldContents))
 	live, err := readCluster(ctx, req.Cluster, manifests)
@@ -106,8 +106,9 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnAboutSkippedPolicies(manifests),
 		validateAll(ctx, contents, s, req), removals.messages(s, req))
 	report.Messages = append(report.Messages,
-		slices.Concat(s.policies.suggestExternalClusterFlag(), noteNotCompared(oldRevision, newRevision, removals))...)
-	s.liveKafka.addLossFigures(ctx, report.Messages)
+		slices.Concat(s.policies.suggestExternalClusterFlag(), noteUncomparedFiles(oldRevision, newRevision, removals))...)
+	// Each message about a change that deletes records gets the number of these records, as counted in the running Kafka.
+	s.liveKafka.addLostRecordCounts(ctx, report.Messages)
 	if err := interruptionError(ctx); err != nil {
 		return nil, err
 	}
@@ -231,8 +232,8 @@ func forEachParallel(ctx context.Context, n int, do func(i int)) {
 	_ = g.Wait() // do returns no error
 }
 
-// validateOne returns all messages for one manifest. It also returns the lookup that found the manifest's related objects, which
-// knows which of them had ambiguous definitions.
+// validateOne returns all messages for one manifest. usedLookup is the object that searched for the manifest's related
+// objects, such as a topic's Kafka. Its field ambiguousKeys names the related objects that have several definitions.
 func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, usedLookup *relatedLookup) {
 	l := &relatedLookup{set: s, subject: m, externalClusters: req.ExternalClusters}
 	// For a KafkaTopic, m.object may be a stub with few fields, to save memory. object is always complete.

@@ -76,8 +76,9 @@ func hasAnyPrefix(name string, prefixes []string) bool {
 //   - The configs that are reserved for the operator, which include all secrets.
 //   - The configs of config providers, because providers resolve placeholders when the broker reads its file.
 func isRestartOnly(name string) bool {
-	// MatchingPrefix returns the reserved prefix that the name matches. An empty ReservedConfigs ignores the exceptions that
-	// depend on a Kafka resource, such as the connection limits that a user may set for its listeners.
+	// MatchingPrefix returns "" unless the config is reserved. A particular Kafka resource can exempt some reserved configs,
+	// such as the connection limits of its own listeners. The zero ReservedConfigs belongs to no Kafka, so it treats those
+	// configs as reserved too.
 	return ReservedConfigs{}.MatchingPrefix(name) != "" || strings.HasPrefix(name, "config.providers")
 }
 

@@ -13,9 +13,9 @@ import (
 
 // The user can name a custom cert-manager issuer for the certificates that brokers present to clients. The CA behind that
 // issuer may be in a vault or in another namespace, so the only way to learn that the CA was renewed is to request a new
-// certificate. While the CA is due for renewal, the operator therefore requests one broker's certificate, the probe, again
-// from time to time. Once the probe arrives with a longer-lived chain, the certificates of the other brokers are requested
-// again too.
+// certificate. While the CA is due for renewal, the operator therefore picks the broker certificate that expires first, called
+// the probe, and has it reissued from time to time. Once a reissued probe has a longer-lived CA chain, the certificates of the
+// other brokers are reissued too.
 
 // Limits on the time between two requests for the probe.
 const (
@@ -43,14 +43,14 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	if len(expiring) == 0 {
 		return nil, Warning{}
 	}
-	// cert.chain has only the CAs above a certificate. validUntil is the certificate's own expiry or the earliest expiry of these
-	// CAs, whichever comes first.
+	// The probe is the certificate that stops being valid first. validUntil is the earliest expiry of a certificate and of the
+	// CAs in its chain. probe.chain has only these CAs, and not the probe itself.
 	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.validUntil().Compare(b.validUntil()) })
 	ca := firstToExpire(probe.chain)
 	subject := "the CA " + formatSubject(ca) + " of " + c.customIssuer.Kind + " " + c.customIssuer.Name
 	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
 	// not have. Requesting the probe again would make them reject the probe too.
-	if probe.mayBeVerifiedBy(trusted) && len(c.secretsWithUntrustedIssuer(trusted)) > 0 {
+	if probe.isTrustedOrTrustUnknown(trusted) && len(c.secretsWithUntrustedIssuer(trusted)) > 0 {
 		return nil, c.expiryWarning(subject, ca.NotAfter,
 			"put the issuer's new CA into a Secret, and name that Secret in the annotation "+apiv1.AnnotationClusterIssuerCA+
 				". Sluice then publishes that CA to clients, and requests new certificates")

@@ -101,7 +101,7 @@ func (c *cluster) previousCAExpiryWarning(clusterCA *authority) Warning {
 // secretsWithUntrustedIssuer returns the names of the Secrets whose certificate is from the custom issuer and is not verified
 // by any of the trusted CAs.
 func (c *cluster) secretsWithUntrustedIssuer(trusted []*x509.Certificate) []string {
-	return c.customIssuerSecrets(func(cert *certificate) bool { return !cert.mayBeVerifiedBy(trusted) })
+	return c.customIssuerSecrets(func(cert *certificate) bool { return !cert.isTrustedOrTrustUnknown(trusted) })
 }
 
 // secretsRejectedByClients returns the names of the Secrets whose certificate is from the custom issuer and is rejected by
@@ -109,12 +109,12 @@ func (c *cluster) secretsWithUntrustedIssuer(trusted []*x509.Certificate) []stri
 func (c *cluster) secretsRejectedByClients(trusted []*x509.Certificate) []string {
 	return c.customIssuerSecrets(func(cert *certificate) bool {
 		expiredCA := len(cert.chain) > 0 && !c.Now.Before(earliestExpiry(cert.chain))
-		return !cert.mayBeVerifiedBy(trusted) || expiredCA || cert.violatesConstraints
+		return !cert.isTrustedOrTrustUnknown(trusted) || expiredCA || cert.violatesConstraints
 	})
 }
 
-// mayBeVerifiedBy reports whether one of the trusted CAs verifies the certificate, or the trusted CAs are not known yet.
-func (cert *certificate) mayBeVerifiedBy(trusted []*x509.Certificate) bool {
+// isTrustedOrTrustUnknown reports whether one of the trusted CAs verifies the certificate, or the trusted CAs are not known yet.
+func (cert *certificate) isTrustedOrTrustUnknown(trusted []*x509.Certificate) bool {
 	return len(trusted) == 0 ||
 		slices.ContainsFunc(cert.issuedCert.chainSigners, func(s signer) bool { return slices.ContainsFunc(trusted, s.matches) })
 }

@@ -15,7 +15,8 @@ import (
 // maxListedBrokers is the maximum number of brokers that a condition message describes.
 const maxListedBrokers = 10
 
-// Moves is text: the sentence of a condition message that says who moves the replicas off the brokers that are being removed.
+// Moves is a sentence for the condition message. The sentence tells the user who is responsible for moving the replicas off
+// the brokers that are being removed.
 type Moves string
 
 // The sentences for each party that may move the replicas: Sluice, the user, or nobody.
@@ -33,9 +34,10 @@ func (d Decision) Message(whoMovesReplicas Moves) string {
 		return ""
 	}
 	texts := make([]string, 0, maxListedBrokers)
-	awaited := map[Awaits]bool{}
+	// An Awaits value is the reason why a broker's removal waits. For example, AwaitsDrain means that the broker has replicas.
+	hasWaitReason := map[Awaits]bool{}
 	for i, h := range d.Held {
-		awaited[h.Awaits] = true
+		hasWaitReason[h.Awaits] = true
 		if i < maxListedBrokers {
 			texts = append(texts, h.Message)
 		}
@@ -44,11 +46,11 @@ func (d Decision) Message(whoMovesReplicas Moves) string {
 		texts = append(texts, "and "+words.Count(more, "more broker"))
 	}
 	message := "Brokers are removed once all of them are empty: " + strings.Join(texts, "; ") + "."
-	if awaited[AwaitsDrain] {
+	if hasWaitReason[AwaitsDrain] {
 		message += " " + string(whoMovesReplicas)
 	}
 	for _, a := range adviceByCause {
-		if awaited[a.awaits] {
+		if hasWaitReason[a.awaits] {
 			message += " " + a.fix
 		}
 	}
@@ -108,7 +110,7 @@ func describeReplicas(h Held, example string) string {
 		}
 		parts = append(parts, text)
 	}
-	// Targets is the number of replicas that reassignments are adding to this broker.
+	// h.Targets counts incoming replicas: the reassignments in flight that have this broker as their target.
 	if h.Targets > 0 {
 		parts = append(parts, "is the target of "+words.Count(h.Targets, "reassignment"))
 	}

@@ -51,12 +51,13 @@ func (d *decisionState) abandonUnfinishedSteps() {
 	}
 }
 
-// warnAboutFullDisks warns of the disks that an abandoned copy would fill. The copy cannot stay throttled to protect them,
-// because the throttle would slow down the next rebalance, and also the replica itself once it is complete.
+// warnAboutFullDisks warns of the disks that an abandoned copy would fill. Leaving the throttle in place to protect these
+// disks is not an option. The throttle would slow down the next rebalance, and would keep limiting the new replica's
+// replication after the copy is complete.
 func (d *decisionState) warnAboutFullDisks(s *step) {
 	for _, c := range s.copies {
-		// wouldBeTooFull checks the free space after all copies have ended, which does not depend on any rate. It also checks
-		// the next two broker poll intervals, and uses the rate only to estimate the bytes that arrive in that time.
+		// A disk counts as too full if it lacks free space either when all copies have ended, or two broker polls from now.
+		// The throttle rate is used only to estimate how many bytes arrive during these two polls.
 		if c.dir.wouldBeTooFull(d.throttleRate) && len(d.warnings) < maxListedItems {
 			d.warn("%s of broker %d has too little space for the rest of %s-%d; make room there at once", c.dir.Path, c.broker.ID, s.Topic, s.Partition)
 		}

@@ -223,7 +223,7 @@ func TestLeadersAreNotBalancedWhileTheClusterIsUnstable(t *testing.T) {
 	}
 }
 
-func TestDemotedBrokersDoNotMakeTheOthersLookBusy(t *testing.T) {
+func TestDemotingBrokersDoesNotTriggerLeaderBalancing(t *testing.T) {
 	s := newCluster(5, 3)
 	s.Brokers[0].Demoted, s.Brokers[3].Demoted = true, true
 	p, err := Reorder(s, placement.Operation{Mode: placement.DemoteBrokers, Brokers: []int32{0, 3}})

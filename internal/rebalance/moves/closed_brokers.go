@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// Closure says whether and why a broker is closed, which means that no new replicas may be assigned to it.
+// Closure is the reason why a broker is closed to new replicas, such as a cordon or a scale-down. No new replica may be
+// assigned to a closed broker.
 type Closure int
 
 // Values of Closure.
@@ -73,8 +74,8 @@ func (p Policy) BrokersClosedToReplicas() (ClosedBrokers, error) {
 		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
 	}
 	if p.BrokerStateConfigMap == nil {
-		// The brokers are not known without the ConfigMap, so every ID in the annotation counts. FirstNotIn(nil, n) excludes no
-		// ID, and returns the first n IDs.
+		// Without the ConfigMap, it is unknown which brokers exist, so every ID in the annotation counts as closed. The call
+		// lists these IDs, up to maxAnnotatedBrokers. Its first argument, the IDs to skip, is empty.
 		for _, id := range annotated.FirstNotIn(nil, maxAnnotatedBrokers) {
 			closed[id] = CordonedByAnnotation
 		}

@@ -39,15 +39,16 @@ func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 		Operation: placement.Operation{Mode: placement.ChangeReplicationFactor, Factors: map[string]int16{}, DiskLimit: settings.DiskLimit},
 	}
 	factorsToPlan, plannedChanges := e.desiredFactors(snapshot)
-	for topic, id := range plannedChanges {
-		newPlan.Operation.Factors[topic] = id.factor
+	// A changeID identifies a requested change by two values: the topic's ID and the desired replication factor.
+	for topic, change := range plannedChanges {
+		newPlan.Operation.Factors[topic] = change.factor
 	}
 	if e.runningPlan != nil {
 		newPlan.Throttles = e.runningPlan.originalThrottles()
 		newPlan.Steps = e.runningPlan.remainingSteps(snapshot, plannedChanges)
 	}
 	result := planFactors(ctx, snapshot, factorsToPlan, settings.DiskLimit)
-	if err := e.confirmCopies(ctx, snapshot, &result); err != nil {
+	if err := e.keepFreshAddingSteps(ctx, snapshot, &result); err != nil {
 		return err
 	}
 	maps.Copy(newPlan.Operation.Factors, factorsToPlan)
@@ -65,10 +66,9 @@ func (e *Engine) makeCombinedPlan(ctx context.Context) error {
 	return nil
 }
 
-// confirmCopies reduces a plan to the steps that add replicas, and reads Kafka again to confirm the assignment that each
-// step starts from. Steps that are not confirmed are left out. A step that was planned from a stale assignment would delete
-// the replicas that were added since.
-func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, result *factorsPlan) error {
+// keepFreshAddingSteps keeps only the steps that add replicas and whose starting assignment is still current, which it checks
+// by reading Kafka again. A step that was planned from a stale assignment would delete the replicas that were added since.
+func (e *Engine) keepFreshAddingSteps(ctx context.Context, snapshot *proposal.Snapshot, result *plannerResult) error {
 	result.steps = slices.DeleteFunc(result.steps, onlyRemovesReplicas)
 	if len(result.steps) == 0 {
 		return ctx.Err()
@@ -115,7 +115,7 @@ func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (factorsToPlan map[
 }
 
 // markPlannedRequests marks the requests that have steps in the plan p. For the other requests, it records why they have none.
-func (e *Engine) markPlannedRequests(p *proposal.Proposal, result factorsPlan) {
+func (e *Engine) markPlannedRequests(p *proposal.Proposal, result plannerResult) {
 	topicHasSteps := map[string]bool{}
 	for i := range p.Steps {
 		topicHasSteps[p.Steps[i].Topic] = true
@@ -217,8 +217,8 @@ func addStepsAndEncode(p *proposal.Proposal, newSteps []proposal.Step) ([]byte, 
 	}
 }
 
-// factorsPlan is a plan for changing replication factors.
-type factorsPlan struct {
+// plannerResult has the steps that planFactors has found for the requested replication factors, and what it could not plan.
+type plannerResult struct {
 	factors map[string]int16
 	// steps are sorted by topic and partition.
 	steps   []proposal.Step
@@ -229,8 +229,8 @@ type factorsPlan struct {
 
 // planFactors plans topics together. If that fails, it plans each half separately, so that a topic which
 // cannot be planned does not block the others.
-func planFactors(ctx context.Context, snapshot *proposal.Snapshot, factors map[string]int16, diskLimit float64) factorsPlan {
-	out := factorsPlan{factors: factors, topicErrors: map[string]error{}}
+func planFactors(ctx context.Context, snapshot *proposal.Snapshot, factors map[string]int16, diskLimit float64) plannerResult {
+	out := plannerResult{factors: factors, topicErrors: map[string]error{}}
 	names := make([]string, 0, len(factors))
 	for name := range factors {
 		names = append(names, name)
@@ -241,7 +241,7 @@ func planFactors(ctx context.Context, snapshot *proposal.Snapshot, factors map[s
 }
 
 // planTopics adds the steps for the named topics to f. After a failure, it calls itself for each half of the names.
-func (f *factorsPlan) planTopics(ctx context.Context, snapshot *proposal.Snapshot, names []string, diskLimit float64) {
+func (f *plannerResult) planTopics(ctx context.Context, snapshot *proposal.Snapshot, names []string, diskLimit float64) {
 	if len(names) == 0 {
 		return
 	}

@@ -153,7 +153,7 @@ func (e *Engine) chooseRemovals(ctx context.Context, batch *removalBatch) error 
 
 // classifySteps sorts the partitions of a plan into assignments, postponed and leftOut. If foreignReassignmentMessage is set,
 // another tool is reassigning partitions, and all removals are postponed.
-func (b *removalBatch) classifySteps(result factorsPlan, check *secondReading, foreignReassignmentMessage string, now time.Time) {
+func (b *removalBatch) classifySteps(result plannerResult, check *secondReading, foreignReassignmentMessage string, now time.Time) {
 	for _, l := range result.leftOut {
 		b.leftOut[l.Topic] = addReason(b.leftOut[l.Topic], l.Partition, l.Why)
 	}

@@ -120,7 +120,7 @@ func (s *Sampler) activityOf(p *partition, w windowSpan, blindSpots affectedName
 		blindSpots.add(NewTopics, p.name.Topic)
 	}
 	for _, broker := range p.replicas {
-		if _, running := s.runningBrokers[broker]; broker == p.leader || !running {
+		if _, running := s.partitionsByLeader[broker]; broker == p.leader || !running {
 			continue
 		}
 		f := Follower{Broker: broker, Bytes: written.bytes}
@@ -195,7 +195,7 @@ func (s *Sampler) isRetired(b observed.Broker) bool {
 
 // addClusterDoubts fills in Activity.BrokerDoubts for the blind spots that are not tied to one partition.
 func (s *Sampler) addClusterDoubts(a *Activity, blindSpots affectedNamesByReason) {
-	running := slices.Collect(maps.Keys(s.runningBrokers))
+	running := slices.Collect(maps.Keys(s.partitionsByLeader))
 	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.sampleErrByBroker))...)
 	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {

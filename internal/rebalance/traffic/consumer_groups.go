@@ -109,7 +109,7 @@ func (s *Sampler) newGroupUpdate() *groupUpdate {
 func (s *Sampler) refreshGroups(ctx context.Context) {
 	u := s.newGroupUpdate()
 	s.ignoredGroup = ""
-	s.groupErrors = observed.MapConcurrently(slices.Sorted(maps.Keys(s.runningBrokers)), func(broker int32) error {
+	s.groupErrors = observed.MapConcurrently(slices.Sorted(maps.Keys(s.partitionsByLeader)), func(broker int32) error {
 		if err := s.sampleErrByBroker[broker]; err != nil {
 			return err
 		}
@@ -141,7 +141,7 @@ func (s *Sampler) refreshGroups(ctx context.Context) {
 func (s *Sampler) describeGroupsThatMayLag(ctx context.Context) {
 	u, byCoordinator := s.newGroupUpdate(), map[int32][]observed.ListedGroup{}
 	for _, g := range s.groups {
-		if _, running := s.runningBrokers[g.coordinator]; g.mayLag && running && !g.isIdle(u.now) &&
+		if _, running := s.partitionsByLeader[g.coordinator]; g.mayLag && running && !g.isIdle(u.now) &&
 			s.sampleErrByBroker[g.coordinator] == nil {
 			byCoordinator[g.coordinator] = append(byCoordinator[g.coordinator], g.ListedGroup)
 		}

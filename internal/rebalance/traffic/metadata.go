@@ -60,10 +60,10 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	}
 	// Kafka 3 does not list stopped brokers, so add the brokers that appear only in the partitions' assignments.
 	s.registration = registration.WithStopped(described)
-	s.runningBrokers = map[int32][]*partition{}
+	s.partitionsByLeader = map[int32][]*partition{}
 	for _, b := range registration.Brokers {
 		if !b.Fenced {
-			s.runningBrokers[b.ID] = nil
+			s.partitionsByLeader[b.ID] = nil
 		}
 	}
 	s.setPartitions(described)
@@ -99,7 +99,7 @@ func (s *Sampler) setPartitions(described []observed.Partition) {
 		p.leader, p.replicas, p.inSync = current.Leader, current.Replicas, current.InSync
 		partitions[p.name] = p
 		if current.Leader >= 0 {
-			s.runningBrokers[current.Leader] = append(s.runningBrokers[current.Leader], p)
+			s.partitionsByLeader[current.Leader] = append(s.partitionsByLeader[current.Leader], p)
 		}
 		for _, broker := range current.Replicas {
 			replicaCounts[broker]++

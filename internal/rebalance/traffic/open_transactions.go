@@ -25,7 +25,7 @@ func (s *Sampler) FindOpenTransactions(ctx context.Context, kafka LastStableOffs
 	for _, g := range s.groups {
 		for p, c := range g.partitions {
 			c.atStableOffset = false
-			_, running := s.runningBrokers[p.leader]
+			_, running := s.partitionsByLeader[p.leader]
 			// The consumer has lag, and has not committed for longer than the default auto.commit.interval.ms.
 			commitIsOverdue := c.offsetsSeenAt.since(c.lastCommitOrNoLagAt) > missedCommitAfter
 			if g.HasMembers && c.member != nil && commitIsOverdue && running && s.sampleErrByBroker[p.leader] == nil {

@@ -14,8 +14,8 @@ import (
 
 // brokerSample is the part of a sample that comes from one broker.
 type brokerSample struct {
-	// logs has one entry for each partition that the broker leads, in the order of Sampler.runningBrokers. The time of
-	// an entry is zero if the broker did not report that log.
+	// logs has one entry for each partition that the broker leads, in the order of Sampler.partitionsByLeader[broker]. If the
+	// broker did not report a log, the time of that entry is zero.
 	logs []logState
 	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
 	unlistedTopics []string
@@ -28,7 +28,7 @@ type brokerSample struct {
 // readLogs reads the offsets and sizes of the partitions that a broker leads. It must not modify the Sampler, because
 // it runs concurrently for all brokers.
 func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
-	ledPartitions := s.runningBrokers[broker]
+	ledPartitions := s.partitionsByLeader[broker]
 	names := make([]observed.TopicPartition, len(ledPartitions))
 	for i, p := range ledPartitions {
 		names[i] = p.name
@@ -83,7 +83,7 @@ func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 
 // sampleLogs calls readLogs for all running brokers concurrently. It fails if no broker answers.
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
-	brokers := slices.Sorted(maps.Keys(s.runningBrokers))
+	brokers := slices.Sorted(maps.Keys(s.partitionsByLeader))
 	samples := observed.MapConcurrently(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
 	var firstErr error
 	for _, broker := range brokers {

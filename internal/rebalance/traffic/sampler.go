@@ -37,11 +37,11 @@ type Sampler struct {
 
 	topics     map[string]*topic
 	partitions map[observed.TopicPartition]*partition
-	// runningBrokers has an entry for every running broker, even for one that leads nothing. The value lists the partitions
-	// that the broker leads.
-	runningBrokers map[int32][]*partition
-	groups         map[string]*group
-	hiddenTopics   []string
+	// partitionsByLeader lists the partitions that each broker leads. Every running broker has an entry, even a broker that
+	// leads nothing, so the keys are also the set of running brokers.
+	partitionsByLeader map[int32][]*partition
+	groups             map[string]*group
+	hiddenTopics       []string
 	// sampleErrByBroker and groupErrors have the brokers whose last request for logs or for groups failed.
 	sampleErrByBroker, groupErrors map[int32]error
 	// ignoredGroup is the name of one consumer group that was ignored because the limit maxGroups was reached. It is empty
@@ -198,7 +198,7 @@ func (s *Sampler) addLogs(samples map[int32]brokerSample) {
 				s.lastSampleIncomplete = true
 				continue
 			}
-			p := s.runningBrokers[broker][i]
+			p := s.partitionsByLeader[broker][i]
 			p.add(state, p.isCompacted())
 		}
 	}

@@ -143,7 +143,7 @@ func TestDifferentStringMapsNeverShareAKeyInTheDeduplicationCache(t *testing.T) 
 	}
 }
 
-func TestPackingStringsIntoOneAllocationPreservesOverlappingValues(t *testing.T) {
+func TestReduceMemoryKeepsNamesThatAreSubstringsOfEachOther(t *testing.T) {
 	for _, names := range [][5]string{
 		{"orders-1", "1", "orders", "s-11", "Orders_1"},
 		{"a", "", "aa", "", "aaa"},

@@ -9,11 +9,14 @@ import (
 
 // Sluice resets a topic config that is missing from spec.config, unless the annotation sluice.dev/unmanaged-config or
 // sluice.dev/kept-config of the KafkaTopic lists it. The functions in this file predict which configs an update of a KafkaTopic
-// will reset.
+// will reset. They change nothing themselves.
+//
+// A parameter of type Alterable is the set of topic configs that the operator may set and delete. Some managed Kafka services
+// allow only a few configs.
 
-// ResetByAnnotationEdit returns the sorted names of the configs that Sluice will reset because an update removes them from the given
-// annotation. Removing the whole annotation resets nothing, because Sluice takes that for an accident and restores the
-// annotation: see IsConfigAnnotationLost.
+// ResetByAnnotationEdit predicts which configs are reset as a result of editing an annotation. It returns the sorted names of
+// the configs that Sluice will reset because the update removes them from that annotation. Removing the whole annotation
+// resets nothing, because Sluice treats that as an accident and restores the annotation: see IsConfigAnnotationLost.
 func ResetByAnnotationEdit(old, updated *apiv1.KafkaTopic, annotation string, alterable Alterable) []string {
 	if _, stillAnnotated := updated.Annotations[annotation]; !stillAnnotated {
 		return nil
@@ -34,7 +37,8 @@ func NeitherSetsNorResets(t *apiv1.KafkaTopic, config string, alterable Alterabl
 	return s.forbidsRemoval(config) || IsInternal(t.ClaimedName())
 }
 
-// NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
+// NeverReset reports whether a config is exempt from resets, even after its removal from spec.config. The configs that control
+// tiered storage are exempt, because resetting them could cut off or delete the records in remote storage.
 func NeverReset(config string) bool { return controlsTieredStorage(config, tieredStorageEnabled) }
 
 // tieredStorageEnabled is the value of a config such as remote.storage.enable while tiered storage is in use.

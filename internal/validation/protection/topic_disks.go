@@ -19,8 +19,9 @@ import (
 // destroy them indirectly, because Kubernetes garbage-collects the PVCs that those resources own. This file finds out which
 // disks such a deletion would delete.
 
-// protectedTopicDisksRule cannot refuse while Sluice is down. For a Kafka that is not protected itself, the webhook fails open
-// (failurePolicy: Ignore), so the API server then accepts the deletion.
+// protectedTopicDisksRule refuses to delete a Kafka if the disks that hold a protected topic would be deleted with it. The
+// rule works only while Sluice is running: unless the Kafka itself is protected, the webhook fails open (failurePolicy:
+// Ignore), so the API server accepts the deletion while Sluice is down.
 var protectedTopicDisksRule = rule.Rule[deletion[*apiv1.Kafka]]{
 	Name: "kafka-deletion-protected-topics",
 	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, or its PVC is still " +
@@ -96,8 +97,8 @@ type deletedDisks struct {
 	// that have deleteClaim: true, or whose PVCs still have an owner reference.
 	brokerPools, controllerPools []string
 	// ownedPVCs are the PVCs that may hold records and have an owner reference, so that Kubernetes would garbage-collect them.
-	// Sluice makes the Kafka the owner, and Strimzi the pool. After a change to deleteClaim: false, the reference remains until
-	// the operator has updated the PVC.
+	// The owner is the Kafka if Sluice runs the cluster, and the KafkaNodePool if Strimzi runs it. After a change to
+	// deleteClaim: false, the reference remains until the operator has updated the PVC.
 	ownedPVCs []string
 	// unreconciledPools is used instead of ownedPVCs if the PVCs could not be read. It has the broker pools that have
 	// deleteClaim: false, but whose latest spec the operator may not have applied. Their PVCs may still have an owner

@@ -1,6 +1,10 @@
-// Package leaders changes partition leaders for two annotations of a Kafka, whether Sluice or Strimzi runs it.
-// sluice.dev/demote lists brokers that must lead no partitions, and sluice.dev/keep-balanced asks to even out the brokers'
-// traffic. The decisions are made in decide.go and in internal/rebalance/leadership. The state (the record) is in the
+// Package leaders moves partition leadership between brokers, in clusters that Sluice or Strimzi runs. A user asks for that
+// with one of two annotations on the Kafka:
+//
+//   - sluice.dev/demote lists brokers that must lead no partitions.
+//   - sluice.dev/keep-balanced asks to even out the brokers' traffic.
+//
+// The decisions are made in decide.go and in internal/rebalance/leadership. The persistent state, called the record, is in the
 // ConfigMap <kafka>-sluice-leaders.
 //
 // Plans that only change leaders copy no data and set no throttles, so they are not stored: a plan may be dropped at any
@@ -48,8 +52,9 @@ type inMemoryState struct {
 	imbalances leadership.ImbalanceDetector
 	// change is nil unless leaders are changing.
 	change *leaderChange
-	// advice tells the user what to do about uneven traffic. It is set when changing leaders cannot help, and advisedAt is
-	// when that last happened. Before the first advice, advisedAt is when this process first read the Kafka.
+	// advice tells the user what to do about uneven traffic that changing leaders cannot fix. The age of the advice, which
+	// decides when it expires, is measured from advisedAt: the last time that the advice concerned an overload. Until there is
+	// such advice, advisedAt is when this process first checked the Kafka.
 	advice         leadership.Status
 	advisedAt      time.Time
 	reportedEvents events.Once[driver.EventReason]
