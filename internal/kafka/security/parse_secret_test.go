@@ -220,7 +220,7 @@ func TestErrorForAnInvalidSecretSaysWhichKeyIsWrong(t *testing.T) {
 		},
 		"an extension of another mechanism": {
 			data: map[string]string{"sasl.mechanism": "PLAIN", "username": "u-1", "password": "p-1", "oauth.sasl.extension.pool": "v-1"},
-			want: map[string]string{"sasl.mechanism": "has OAuth settings"},
+			want: map[string]string{"sasl.mechanism": "OAuth settings are present"},
 		},
 		"a login that the protocol lacks": {
 			data: map[string]string{"security.protocol": "SSL", "username": "u-1", "password": "p-1", "sasl.mechanism": "PLAIN"},

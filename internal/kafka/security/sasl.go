@@ -37,7 +37,7 @@ func (r *secretReader) readSASL() *SASL {
 		}
 	}
 	if oauth != nil {
-		r.recordError(KeySASLMechanism, "is not %s, but the Secret has OAuth settings: remove them, or change the mechanism", MechanismOAuthBearer)
+		r.recordError(KeySASLMechanism, "is not %s, but OAuth settings are present: remove them, or change the mechanism", MechanismOAuthBearer)
 	}
 	if s.Username == "" {
 		r.recordError(usernameKey, "is missing: the user to log in as with %s", s.Mechanism)

@@ -56,7 +56,7 @@ func (r *secretReader) tlsForProtocol(settings *TLS, usesTLS bool) *TLS {
 	case usesTLS:
 		return settings
 	case settings != nil && (len(settings.CA) > 0 || len(settings.Certificate) > 0):
-		r.recordError(KeySecurityProtocol, "selects a protocol that is not encrypted, but the Secret has certificates: use SSL or SASL_SSL, or remove them")
+		r.recordError(KeySecurityProtocol, "selects a protocol that is not encrypted, but certificates are configured: use SSL or SASL_SSL, or remove them")
 	}
 	// Without TLS, Kafka's own clients also ignore the setting for host name verification.
 	return nil

@@ -1,6 +1,7 @@
 package options
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -139,7 +140,7 @@ func checkExternalCluster(path string, c ExternalCluster) []error {
 	var failures []error
 	if problems := validation.IsValidLabelValue(c.Name); c.Name == "" || len(problems) > 0 {
 		failures = append(failures, fmt.Errorf("%s.name: %q is not a valid value for the label strimzi.io/cluster, by which KafkaTopics name their cluster: %s",
-			path, c.Name, strings.Join(append(problems, "the name must not be empty"), "; ")))
+			path, c.Name, cmp.Or(strings.Join(problems, "; "), "the name must not be empty")))
 	}
 	if len(c.Namespaces) == 0 {
 		failures = append(failures, fmt.Errorf("%s.namespaces: name at least one namespace whose KafkaTopics belong to %q", path, c.Name))
