@@ -159,7 +159,7 @@ func (c *cluster) poolDeleted() {
 	c.admission("")
 	c.notRestarted(before)
 	c.nothingMore(since, entries{set: 1, gone: 1})
-	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 4", "ScaleDownHeld", "Drained: Brokers 4", "BrokerRemoved: Broker 4", "BrokerUnregistered: Broker 4"))
+	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 4", "ScaleDownHeld", "Drained: No replicas are left on broker 4", "BrokerRemoved: Broker 4", "BrokerUnregistered: Broker 4"))
 }
 
 // onlyRefusal returns any error other than a refusal by a webhook's rules.

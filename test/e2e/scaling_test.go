@@ -87,7 +87,7 @@ func (c *cluster) anotherOneGoes() {
 	c.annotatePool("brokers", apiv1.AnnotationRemoveNodeIDs, nil)
 	c.await(time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(2)))
 	c.nothingMore(since, entries{set: 2, lifted: 1, gone: 1})
-	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 1", "Uncordoned: Broker 1", "Drained: Brokers 2", "BrokerRemoved: Broker 2", "BrokerUnregistered: Broker 2"))
+	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 1", "Uncordoned: Broker 1", "Drained: No replicas are left on broker 2", "BrokerRemoved: Broker 2", "BrokerUnregistered: Broker 2"))
 	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 2", "BrokerRemoved: Broker 2"))
 }
 
