@@ -216,7 +216,7 @@ func (op *Operation) checkMode() error {
 			return fmt.Errorf("mode %s needs replication factors; name at least one topic", op.Mode)
 		}
 	default:
-		return fmt.Errorf("mode %q is unknown; use %s, %s, %s, %s or %s", op.Mode, Full, RelieveDisks, AddBrokers, RemoveBrokers, RemoveDisks)
+		return fmt.Errorf("mode %q is unknown; use a mode such as %s, %s or %s", op.Mode, Full, AddBrokers, RemoveBrokers)
 	}
 	return nil
 }
