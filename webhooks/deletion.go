@@ -156,8 +156,11 @@ func (v validator) pvcsInNamespacesWithProtectedTopics(ctx context.Context, topi
 }
 
 // pvcsIn returns the metadata of the Kafka clusters' PVCs, by namespace. A namespace whose PVCs cannot be listed is left out
-// without an error, because Sluice has that permission only where it runs clusters.
+// without an error, because the rules can do without them.
 func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string][]metav1.PartialObjectMetadata {
+	if v.pvcsUnreadable {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
 	defer cancel()
 	pvcs := map[string][]metav1.PartialObjectMetadata{}

@@ -56,6 +56,21 @@ func TestNamespaceDeletionIsValidatedFromTheCacheOnlyIfTheAPIServerFails(t *test
 	}
 }
 
+func TestWebhooksListPVCsOnlyIfTheyHaveThePermission(t *testing.T) {
+	t.Parallel()
+	for unreadable, want := range map[bool]int{false: 1, true: 0} {
+		lists := 0
+		counts := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+			lists++
+			return nil
+		}}
+		_, known := validator{apiServer: cached(t, counts).reader, pvcsUnreadable: unreadable}.pvcsIn(t.Context(), "kafka")["kafka"]
+		if lists != want || known == unreadable {
+			t.Errorf("unreadable %v: %d requests, PVCs known: %v", unreadable, lists, known)
+		}
+	}
+}
+
 func TestOnlyAnUnprotectedKafkaCanBeDeletedWhenListingNodePoolsFails(t *testing.T) {
 	t.Parallel()
 	v := validator{source: cached(t, listsFail)}

@@ -30,6 +30,8 @@ type validator struct {
 	opts             rule.Options
 	// mapper knows the kinds that the API server serves, and so tells whether cert-manager is installed.
 	mapper meta.RESTMapper
+	// pvcsUnreadable is Options.PVCsUnreadable.
+	pvcsUnreadable bool
 }
 
 // validateChange validates the creation or the update of an object. old is nil on creation. An error means that a related

@@ -57,6 +57,9 @@ type Options struct {
 	AllowPrivilegedPods bool
 	// ClusterCertificates enables TLS certificates for the clusters that Sluice runs. They also need cert-manager.
 	ClusterCertificates bool
+	// PVCsUnreadable says that the operator lacks the permission to list PVCs, so that the webhooks do not try. Their rules then
+	// rely on the status of the node pools.
+	PVCsUnreadable bool
 	// Alterable are the topic configs that the operator may alter.
 	Alterable topicplan.Alterable
 	// Clusters are the external clusters, whose topics may come from several namespaces.
@@ -110,7 +113,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	source := newCacheSource(cacheWithConfigMapData{mgr.GetCache(), configMaps})
 	source.externalClusters, source.policies, source.budgets = opts.Clusters, opts.Policies, budgets
 	v := validator{
-		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
+		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(), pvcsUnreadable: opts.PVCsUnreadable,
 		opts: rule.Options{StrictConfig: opts.StrictConfig, AlterableConfigs: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -154,6 +155,8 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 	if err := webhooks.Add(mgr, webhooks.Options{
 		StrictConfig: opts.Webhooks.StrictConfig, AllowPrivilegedPods: opts.Clusters.AllowPrivilegedPods, ClusterCertificates: opts.Clusters.Certificates,
 		Alterable: defaultAlterableConfigs, Clusters: externalClusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Policies,
+		// The chart grants access to PVCs only with the cluster controller. Each refused request would appear in the audit log.
+		PVCsUnreadable: !slices.Contains(opts.Controllers, options.ControllerCluster),
 	}); err != nil {
 		return fmt.Errorf("preparing the webhooks: %w", err)
 	}
