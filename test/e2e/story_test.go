@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -300,7 +301,18 @@ func (c *cluster) healthIsPublished(ctx context.Context) error {
 		return err
 	}
 	present.DiskLimit = 0.99 // as in newKafka
-	if want := published.Next(present.Judge().Findings(), time.Now()).Data(cm.Data); !maps.Equal(want, cm.Data) {
+	pods, err := c.pods(ctx)
+	if err != nil {
+		return err
+	}
+	machines := health.Machines{}
+	for podName, pod := range pods {
+		if id, err := strconv.ParseInt(podName[strings.LastIndex(podName, "-")+1:], 10, 32); err == nil {
+			machines[int32(id)] = pod.Spec.NodeName
+		}
+	}
+	machineRisks, _ := present.JudgeMachines(machines)
+	if want := published.Next(append(present.Judge().Findings(), machineRisks...), time.Now()).Data(cm.Data); !maps.Equal(want, cm.Data) {
 		return fmt.Errorf("the published health is %v, want %v", cm.Data, want)
 	}
 	return nil
