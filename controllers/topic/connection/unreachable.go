@@ -88,7 +88,7 @@ func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration 
 	log := ctrl.LoggerFrom(ctx)
 	if isNewOutage || needsEvent {
 		log.Error(err, "Kafka does not answer: trying again until it does",
-			"longOutage", isLongOutage, "bootstrapServers", c.lastServers())
+			"lasting", isLongOutage, "bootstrapServers", c.lastServers())
 	} else {
 		log.V(1).Info("Kafka does not answer", "error", err.Error())
 	}
