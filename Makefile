@@ -265,6 +265,7 @@ test-tools:
 	go test -C .tools/surface $(TEST_FLAGS) .
 test-race: RACE = 1
 test-race: test-unit test-simulations test-tools ## Run all tests that need only Go with the race detector (needs a C compiler)
+	go test $(UNIT_FLAGS) ./test/sequences
 
 # What is downloaded or built once for the tests in test/.
 .PHONY: test-assets

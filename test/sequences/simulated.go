@@ -2,19 +2,15 @@ package sequences
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/go-logr/logr"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	fakeclient "sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
@@ -24,7 +20,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
-	"github.com/sluice-kafka/sluice/test/fakeapi"
 )
 
 // simulated is a World with the real admission rules and the real reconciler, between a fake API server and a fake Kafka.
@@ -47,22 +42,16 @@ type simulated struct {
 	queue      *batch.Queue[types.NamespacedName]
 }
 
-var scheme = sync.OnceValues(func() (*runtime.Scheme, error) {
-	s := runtime.NewScheme()
-	return s, errors.Join(apiv1.AddToScheme(s), corev1.AddToScheme(s))
-})
-
 // Simulate plays a scenario in a simulated world.
 func Simulate(tb testing.TB, namespace string, scenario Scenario) []Outcome {
 	tb.Helper()
 	w := &simulated{tb: tb, ctx: logr.NewContext(tb.Context(), logr.Discard()), namespace: namespace, kafka: fake.NewAdmin(), clock: testingclock.NewFakeClock(fake.Start)}
-	s, err := scheme()
-	w.must(err)
-	w.api = &simulatedAPI{Client: fakeapi.Build(fakeclient.NewClientBuilder(), s, &apiv1.KafkaTopic{}), tick: func() time.Time {
+	var err error
+	w.api, err = newSimulatedAPI(func() time.Time {
 		w.clock.Step(time.Second)
 		return w.clock.Now()
-	}}
-	w.api.finalizedBySluice = map[types.UID]bool{}
+	})
+	w.must(err)
 	w.startOrders = scenario.StartOrders
 	return Play(tb, w, scenario)
 }

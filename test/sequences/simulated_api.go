@@ -3,30 +3,51 @@ package sequences
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
+	"sync"
 	"time"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	fakeclient "sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/test/fakeapi"
 )
 
 // simulatedAPI adds the real admission rules to a fake client, and the metadata that an API server maintains.
 type simulatedAPI struct {
 	client.Client
 	admits bool
+	// patching makes each patch atomic, as it is in an API server. The topic controller sends the patches of a batch concurrently.
+	patching sync.Mutex
 	// finalizedBySluice says of each resource with a finalizer whether Sluice has added it, as managed fields do.
 	finalizedBySluice map[types.UID]bool
 	// tick advances the clock, and returns the time.
 	tick func() time.Time
+}
+
+var scheme = sync.OnceValues(func() (*runtime.Scheme, error) {
+	s := runtime.NewScheme()
+	return s, errors.Join(apiv1.AddToScheme(s), corev1.AddToScheme(s))
+})
+
+func newSimulatedAPI(tick func() time.Time) (*simulatedAPI, error) {
+	s, err := scheme()
+	if err != nil {
+		return nil, err
+	}
+	return &simulatedAPI{Client: fakeapi.Build(fakeclient.NewClientBuilder(), s, &apiv1.KafkaTopic{}), finalizedBySluice: map[types.UID]bool{}, tick: tick}, nil
 }
 
 // Create implements client.Client.
@@ -51,6 +72,8 @@ func (a *simulatedAPI) Delete(ctx context.Context, o client.Object, opts ...clie
 
 // Patch implements client.Client for merge patches.
 func (a *simulatedAPI) Patch(ctx context.Context, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
+	a.patching.Lock()
+	defer a.patching.Unlock()
 	kind := reflect.TypeOf(o).Elem()
 	old, patched := validation.NewObject(kind.Name()).(client.Object), validation.NewObject(kind.Name()).(client.Object) //nolint:forcetypeassert // both kinds are objects
 	if err := a.Get(ctx, client.ObjectKeyFromObject(o), old); err != nil {
