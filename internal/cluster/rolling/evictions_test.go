@@ -35,7 +35,7 @@ func TestEvictionIsAllowedOnlyIfARestartWouldBeSafe(t *testing.T) {
 		"a pod is missing":              {separate(state(rolling.Missing, 3)), are{Message: "it has no pod"}},
 		"everything is down":            {separate(state(rolling.Unready, 0, 1, 2, 3, 4, 5), unseen), are{Unready: true, Message: "and for 3 more nodes"}},
 		"an address is new":             {separate(settling(3)), are{Message: "c-pool-3 has a new address"}},
-		"a move needs the only replica": {separate(moving("a", 1, ids(3, 4), ids(3), 4)), are{Message: "without node 3 1 partition (a-0)"}},
+		"a move needs the only replica": {separate(moving("a", 1, ids(3, 4), ids(3), 4)), are{Message: "without node 3, 1 partition (a-0)"}},
 		"its minimum is not observed":   {separate(moving("a", 1, ids(3, 4, 5), ids(3, 5), 4), unobservedMinimums), are{Message: "could not be read"}},
 		"nothing is observed":           {separate(unseen), are{Message: "could not be read"}},
 		"the quorum is not observed":    {separate(unobservedQuorum), are{Message: "the quorum"}},

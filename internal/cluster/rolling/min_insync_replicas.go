@@ -26,10 +26,10 @@ func (c *cluster) checkBroker(n Node) *Wait {
 	return nil
 }
 
-// blockedByMinISR returns a Wait with a message such as "without node 3 2 partitions (a-0, b-0) would have too few ...", in
+// blockedByMinISR returns a Wait with a message such as "without node 3, 2 partitions (a-0, b-0) would have too few ...", in
 // which 3 is the node's ID.
 func blockedByMinISR(n Node, atRisk partitionSample) *Wait {
-	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d %s would have too few replicas in sync for min.insync.replicas; "+
+	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d, %s would have too few replicas in sync for min.insync.replicas; "+
 		"bring their other replicas back in sync, or, %s", n.ID, atRisk.format(), manualRestartAdvice(n.Pod))}
 }
 

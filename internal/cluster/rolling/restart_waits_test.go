@@ -42,7 +42,7 @@ func TestDelayedRestartSaysWhatItIsWaitingFor(t *testing.T) {
 		"lagging":     {separate(old(0), lagging(2, time.Minute)), 0, "node 0 waits for node 2: it lags behind the active controller; if it stays so, see the log of pod c-pool-2"},
 		"partitions": {
 			separate(old(3), moving("a", 1, ids(3, 4), ids(3), 4), moving("b", 1, ids(3, 4), ids(3), 4), moving("c", 1, ids(3, 4), ids(3), 4), moving("d", 1, ids(3, 4), ids(3), 4)), 3,
-			"without node 3 4 partitions (a-0, b-0, c-0, …) would have too few replicas in sync for min.insync.replicas; " +
+			"without node 3, 4 partitions (a-0, b-0, c-0, …) would have too few replicas in sync for min.insync.replicas; " +
 				"bring their other replicas back in sync, or, to restart it anyway, annotate pod c-pool-3 with strimzi.io/manual-rolling-update=true, then delete it",
 		},
 		"quorum": {
