@@ -35,14 +35,33 @@ func (r *reconciliation) addFinalizers(ctx context.Context) error {
 
 // removeFinalizers removes the finalizer from deleted node pools whose nodes are gone.
 func (r *reconciliation) removeFinalizers(ctx context.Context) error {
+	return releasePools(ctx, r.objects, r.plan.PoolsToRelease(r.state), "Removing the finalizer from a pool whose nodes are gone")
+}
+
+// releaseLeftoverPools removes the finalizer from the pools that were deleted together with an earlier Kafka of this name.
+// Normally releaseCluster does that, but not if the new Kafka is created before the operator sees that the old one is gone.
+func (r *reconciliation) releaseLeftoverPools(ctx context.Context) error {
+	state, err := r.readLiveState(ctx)
+	if err != nil {
+		return err
+	}
+	return releasePools(ctx, r.objects, state.LeftoverPools(), "Removing the finalizer from a deleted pool of an earlier Kafka")
+}
+
+// releasePools removes the finalizer from those of the pools that have it.
+func releasePools(ctx context.Context, w *objects.Writer, pools []*apiv1.KafkaNodePool, logMessage string) error {
 	var errs []error
-	for _, p := range r.plan.PoolsToRelease(r.state) {
-		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose nodes are gone", "pool", p.Name)
-		changed := p.DeepCopy()
-		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
-		errs = append(errs, client.IgnoreNotFound(patchFinalizers(ctx, r.objects, changed, p)))
+	for _, p := range pools {
+		if changed := p.DeepCopy(); controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool) {
+			ctrl.LoggerFrom(ctx).Info(logMessage, "pool", p.Name)
+			errs = append(errs, client.IgnoreNotFound(patchFinalizers(ctx, w, changed, p)))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+func hasPoolFinalizer(p *apiv1.KafkaNodePool) bool {
+	return controllerutil.ContainsFinalizer(p, apiv1.FinalizerNodePool)
 }
 
 func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv1.KafkaNodePool) error {
@@ -65,9 +84,7 @@ func (r *reconciler) releaseCluster(ctx context.Context, k clusterKey) error {
 	if err != nil {
 		return err
 	}
-	pools = slices.DeleteFunc(pools, func(p *apiv1.KafkaNodePool) bool {
-		return !controllerutil.ContainsFinalizer(p, apiv1.FinalizerNodePool)
-	})
+	pools = slices.DeleteFunc(pools, func(p *apiv1.KafkaNodePool) bool { return !hasPoolFinalizer(p) })
 	rebalances, err := r.cached.AutoRebalances(ctx, k)
 	if err != nil || len(pools)+len(rebalances) == 0 {
 		return err
@@ -81,14 +98,8 @@ func (r *reconciler) releaseCluster(ctx context.Context, k clusterKey) error {
 	if isManagedBySluice(kafka) {
 		return nil // another reconciliation follows when the cache has the Kafka
 	}
-	var errs []error
 	writer := r.writers.For(nil) // a writer needs the Kafka resource only to create objects
-	for _, p := range pools {
-		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose Kafka is gone or not managed", "pool", p.Name)
-		changed := p.DeepCopy()
-		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
-		errs = append(errs, client.IgnoreNotFound(patchFinalizers(ctx, writer, changed, p)))
-	}
+	errs := []error{releasePools(ctx, writer, pools, "Removing the finalizer from a pool whose Kafka is gone or not managed")}
 	for _, rebalance := range rebalances {
 		errs = append(errs, deleteRebalance(ctx, writer, rebalance))
 	}

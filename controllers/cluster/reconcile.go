@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -78,6 +79,9 @@ func (r *reconciler) reconcile(ctx context.Context, k clusterKey, kafka *apiv1.K
 	}
 	if apiv1.Paused(kafka) {
 		return r.reconcilePaused(ctx, k, state)
+	}
+	if slices.ContainsFunc(state.LeftoverPools(), hasPoolFinalizer) {
+		return ctrl.Result{RequeueAfter: conflictRetryDelay}, r.newReconciliation(k, state).releaseLeftoverPools(ctx)
 	}
 	return r.reconcileCluster(ctx, k, state)
 }
@@ -156,7 +160,7 @@ func (r *reconciliation) replanFromLiveState(ctx context.Context) error {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
 			// The cluster must not start yet, for one of these reasons:
 			//   - ErrClusterIDLost: Kafka nodes are running, but none has reported the cluster ID yet.
-			//   - ErrLeftovers: Kubernetes is still deleting the pods and PVCs of an earlier cluster with this name.
+			//   - ErrLeftovers: Kubernetes is still deleting the pods, PVCs or pools of an earlier cluster with this name.
 			//   - ErrKeptDisks: PVCs of an earlier cluster were retained, and a user has to decide what happens to them.
 			r.outcome.NotStarted = err
 			r.requeueSoon = !errors.Is(err, plan.ErrKeptDisks) // polling cannot help if a user has to act

@@ -61,15 +61,22 @@ func keptPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool
 	return p
 }
 
-// deletedWithKeptDisks creates a cluster of three controllers, 100 to 102, and three brokers, and then deletes everything
-// but its disks. It also returns the cluster ID.
-func deletedWithKeptDisks(t *testing.T) (*env, string) {
+// runningWithKeptDisks returns a running cluster whose PVCs outlive it.
+func runningWithKeptDisks(t *testing.T) *env {
 	t.Helper()
 	e := running(t, 3)
 	for _, p := range []string{"brokers", "controllers"} {
 		edit(e, p, func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
 	}
 	e.turns(2)
+	return e
+}
+
+// deletedWithKeptDisks creates a cluster of three controllers, 100 to 102, and three brokers, and then deletes everything
+// but its disks. It also returns the cluster ID.
+func deletedWithKeptDisks(t *testing.T) (*env, string) {
+	t.Helper()
+	e := runningWithKeptDisks(t)
 	id := e.kafkaResource().Status.ClusterID
 	e.deleteCluster()
 	e.collectGarbage()
@@ -377,5 +384,79 @@ func TestRecreatedPoolDoesNotTakeBackNodeIDsThatAnotherPoolUses(t *testing.T) {
 	e.turns(4)
 	if brokers, others := e.nodeIDs("brokers"), e.nodeIDs("others"); !slices.Equal(brokers, []int64{0, 4, 5}) || !slices.Equal(others, []int64{1, 2, 3}) {
 		t.Errorf("brokers %v, others %v", brokers, others)
+	}
+}
+
+// A tool that does not wait for deletions can create the new Kafka before the operator sees that the old one is gone. The
+// deleted pools still have their finalizers then, and cannot be applied again until Sluice removes them.
+func TestPoolsThatWereDeletedWithTheirKafkaDoNotJoinItsSuccessor(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		deleted     []string
+		oldPodsStay bool
+	}{
+		"all pools":                          {deleted: []string{"controllers", "brokers"}},
+		"all pools, while the old pods stop": {deleted: []string{"controllers", "brokers"}, oldPodsStay: true},
+		"only the brokers":                   {deleted: []string{"brokers"}},
+		"only the controllers":               {deleted: []string{"controllers"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := runningWithKeptDisks(t)
+			e.spread(3)
+			id, before := e.kafkaResource().Status.ClusterID, e.objectNames()
+			e.must(e.store.Delete(e.byKubelet(), e.kafkaResource()))
+			for _, pool := range tc.deleted {
+				e.deletePool(pool)
+			}
+			e.must(e.store.Create(e.byKubelet(), secondKafka()))
+			if !tc.oldPodsStay {
+				e.collectGarbage()
+			}
+			e.turns(3)
+			for _, pool := range tc.deleted {
+				if get[apiv1.KafkaNodePool](e, pool) != nil {
+					t.Fatalf("the deleted pool %s still exists\n%s", pool, e.describe())
+				}
+			}
+
+			e.collectGarbage()
+			for _, pool := range tc.deleted {
+				e.must(e.store.Create(e.byKubelet(), keptPool(pool, 3, strings.TrimSuffix(pool, "s"))))
+			}
+			e.until("the cluster is ready", e.isReady)
+			after := e.objectNames()
+			if got := e.kafkaResource().Status.ClusterID; got != id || !slices.Equal(after["pods"], before["pods"]) || !slices.Equal(after["claims"], before["claims"]) {
+				t.Errorf("cluster %s has %v, want cluster %s with %v", got, after, id, before)
+			}
+		})
+	}
+}
+
+func TestRecreatedClusterWaitsForADeletedPoolThatAnotherFinalizerKeeps(t *testing.T) {
+	t.Parallel()
+	e := runningWithKeptDisks(t)
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Finalizers = append(p.Finalizers, "example.com/backup") })
+	e.must(e.store.Delete(e.byKubelet(), e.kafkaResource()))
+	e.deletePool("brokers")
+	e.must(e.store.Create(e.byKubelet(), secondKafka()))
+	e.collectGarbage()
+	e.turns(3)
+	if message, ok := e.unready(plan.ReasonClusterNotStarted); !ok || !strings.Contains(message, "KafkaNodePool brokers") || len(e.podNames()) > 0 {
+		t.Errorf("want no pods, and a condition that names the pool\n%s", e.describe())
+	}
+}
+
+func TestDeletedPoolWithRunningBrokersStaysWhenTheKafkaLosesItsStatus(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.spread(3)
+	pods := e.podNames()
+	e.deletePool("brokers")
+	kafka := e.kafkaResource()
+	kafka.Status = apiv1.KafkaStatus{}
+	e.must(e.store.Status().Update(e.byKubelet(), kafka))
+	e.turns(3)
+	if get[apiv1.KafkaNodePool](e, "brokers") == nil || !slices.Equal(e.podNames(), pods) {
+		t.Errorf("the pool or its pods are gone although its brokers have replicas\n%s", e.describe())
 	}
 }

@@ -25,7 +25,8 @@ import (
 
 // These errors say why a cluster is not started. They occur only while the Kafka's status has no cluster ID.
 var (
-	// ErrLeftovers means that the cluster must wait until Kubernetes has deleted the pods and PVCs of an earlier cluster.
+	// ErrLeftovers means that the cluster must wait until Kubernetes has deleted the pods, PVCs and node pools of an
+	// earlier cluster.
 	ErrLeftovers = errors.New("objects of an earlier Kafka of this name are still being deleted")
 	// ErrClusterIDLost means that the cluster must wait until one of its running Kafka nodes reports the ID.
 	ErrClusterIDLost = errors.New("the cluster's ID is not known")
@@ -63,6 +64,9 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 			leftovers = append(leftovers, "PersistentVolumeClaim "+name)
 		}
 	}
+	for _, pool := range s.LeftoverPools() {
+		leftovers = append(leftovers, "KafkaNodePool "+pool.Name)
+	}
 	if len(leftovers) > 0 {
 		slices.Sort(leftovers)
 		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(leftovers), words.DefaultListLimit))
@@ -91,7 +95,7 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 func (s *State) leftoversOfDeletedKafka() []string {
 	var leftovers []string
 	add := func(kind string, o client.Object) {
-		if owner := metav1.GetControllerOf(o); owner != nil && owner.UID != s.Kafka.UID {
+		if s.isOwnedByDeletedKafka(o) {
 			leftovers = append(leftovers, kind+" "+o.GetName())
 		}
 	}
@@ -102,6 +106,25 @@ func (s *State) leftoversOfDeletedKafka() []string {
 		add("PersistentVolumeClaim", pvc)
 	}
 	return leftovers
+}
+
+func (s *State) isOwnedByDeletedKafka(o client.Object) bool {
+	owner := metav1.GetControllerOf(o)
+	return owner != nil && owner.UID != s.Kafka.UID
+}
+
+// LeftoverPools returns the pools that are being deleted while the Kafka has neither a cluster ID nor a pod of its own. Their
+// nodes were those of an earlier Kafka of this name, so there is nothing to drain.
+func (s *State) LeftoverPools() []*apiv1.KafkaNodePool {
+	if s.Kafka.Status.ClusterID != "" {
+		return nil
+	}
+	for _, pod := range s.Pods {
+		if !s.isOwnedByDeletedKafka(pod) {
+			return nil
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.Pools), func(p *apiv1.KafkaNodePool) bool { return p.DeletionTimestamp == nil })
 }
 
 // recordedClusterID returns the cluster ID from the pools' statuses and the PVCs' annotations; empty if there is none.

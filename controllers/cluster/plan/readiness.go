@@ -31,7 +31,7 @@ func (p *Plan) readyCondition(s *State, observation observed.Cluster, reconcileE
 		return conditions.ReadyFalse(apiv1.ReasonInvalidResourceException, message), !p.LacksPools
 	}
 	if p.NotStarted != nil {
-		// ErrLeftovers means that Kubernetes is still deleting the pods and PVCs of an earlier cluster with this name. That wait
+		// ErrLeftovers means that Kubernetes is still deleting the objects of an earlier cluster with this name. That wait
 		// ends by itself. Every other reason is a fault.
 		return conditions.ReadyFalse(ReasonClusterNotStarted, p.NotStarted.Error()), !errors.Is(p.NotStarted, ErrLeftovers)
 	}
