@@ -27,6 +27,7 @@ func TestClusterIsRestoredFromItsDisksWithoutLosingRecords(t *testing.T) {
 	c.scene("a pod comes back although the Kafka is refused", (*cluster).podComesBack)
 	c.scene("the manifests are deleted and applied again", func(c *cluster) { c.isAppliedAgain("") })
 	c.scene("the same, but the controllers run before the brokers are applied", func(c *cluster) { c.isAppliedAgain("controllers") })
+	c.isReplacedWhileOperatorIsStopped() // not a scene, because the new operator must outlive it
 	load.stopAndVerify()
 }
 
@@ -86,24 +87,54 @@ func (c *cluster) podComesBack() {
 	c.notRestarted(running)
 }
 
-// isAppliedAgain goes on with the other manifests when the first node of a pool runs.
+// isAppliedAgain deletes the cluster's manifests and applies them again, as applyAgain describes.
 func (c *cluster) isAppliedAgain(first string) {
+	c.t.Helper()
+	was := c.deleteManifests()
+	c.applyAgain(was, c.manifestsOf(was), first)
+}
+
+// isReplacedWhileOperatorIsStopped creates the new Kafka while the deleted pools still have their finalizers.
+func (c *cluster) isReplacedWhileOperatorIsStopped() {
+	c.t.Helper()
+	c.admission(apiv1.AdmissionDisabled)
+	if err := c.operator.Stop(); err != nil {
+		c.t.Fatal(err)
+	}
+	was := c.deleteManifests()
+	manifests := c.manifestsOf(was)
+	create(c.t, c.client, manifests[0])
+	c.startOperator()
+	c.applyAgain(was, manifests[1:], "")
+}
+
+// manifestsOf returns the manifests of a cluster, starting with the Kafka.
+func (c *cluster) manifestsOf(running *apiv1.Kafka) []client.Object {
+	k := newKafka(clusterOptions{version: running.Spec.Kafka.Version})
+	twoReplicas(k)
+	return append([]client.Object{k}, keptPools(c.t)...)
+}
+
+// deleteManifests deletes the Kafka and its pools without waiting, and returns the Kafka as it was.
+func (c *cluster) deleteManifests() *apiv1.Kafka {
 	c.t.Helper()
 	was, err := c.get(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	manifests := func() []client.Object {
-		k := newKafka(clusterOptions{version: was.Spec.Kafka.Version})
-		twoReplicas(k)
-		return append([]client.Object{k}, keptPools(c.t)...)
-	}
-	for _, o := range manifests() {
+	for _, o := range c.manifestsOf(was) {
 		if err := c.client.Delete(c.t.Context(), o); err != nil {
 			c.t.Fatal(err)
 		}
 	}
-	for _, o := range manifests() {
+	return was
+}
+
+// applyAgain applies the manifests in order, and checks that they bring back the same cluster. After the pool with the name
+// first, it waits until that pool's node runs.
+func (c *cluster) applyAgain(was *apiv1.Kafka, manifests []client.Object, first string) {
+	c.t.Helper()
+	for _, o := range manifests {
 		// Retry until the finalizers have been removed from the previous object.
 		c.await(time.Minute, func(ctx context.Context) error { return c.client.Create(ctx, o) })
 		if o.GetName() == first {
