@@ -14,8 +14,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/internal/cli/top"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
@@ -35,6 +38,22 @@ func (d *demo) relieve(ctx context.Context) error {
 		return err
 	}
 	return deleteTopic(ctx, hotTopic)
+}
+
+// awaitHotTopicForgotten waits until the operator has noticed that the hot topic was deleted directly in Kafka. That topic had
+// a replica on each of the four brokers, so until then admission refuses a scale-down to three.
+func (d *demo) awaitHotTopicForgotten(ctx context.Context) error {
+	return d.await(ctx, func(ctx context.Context) error {
+		published := &corev1.ConfigMap{}
+		if err := d.kubectl.Get(ctx, client.ObjectKey{Namespace: namespace, Name: facts.Name(cluster)}, published); err != nil {
+			return err
+		}
+		observed, err := facts.Decode(published)
+		if err == nil && observed.HighestFactor != nil && observed.HighestFactor.Topic == hotTopic {
+			return fmt.Errorf("within two minutes, Sluice will notice that %s is deleted", hotTopic)
+		}
+		return err
+	})
 }
 
 func deleteTopic(ctx context.Context, name string) error {

@@ -89,7 +89,7 @@ func (d *demo) scenes() []scene {
 		[]scene{d.createTopics},
 		only(d.all, d.changeTopics, d.quiet),
 		only(brokers, d.deleteTopics),
-		only(brokers && d.all, d.showEncryption, d.relieve, d.predictLoss),
+		only(brokers && d.all, d.showEncryption, d.relieve, d.predictLoss, d.awaitHotTopicForgotten),
 		only(brokers, d.fill, d.scaleDown),
 		only(brokers && d.all, d.scaleUp, d.checkOutages),
 		only(brokers, d.verify),

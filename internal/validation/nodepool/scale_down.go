@@ -198,8 +198,8 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 	f := in.newRemovalWarning()
 	f.Severity, f.DedupKey = rule.Refuse, highest.Topic
 	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
-		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor",
-		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor)
+		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor (%[4]s)",
+		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag)
 	// In a Strimzi cluster, only warn if the pool loses all its brokers, because a pool that replaces it may be applied next.
 	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.SluiceClusterFacts == nil && (newCount == 0 || in.losesBrokerRole()) {
 		f.Severity = rule.Warn

@@ -99,6 +99,10 @@ type Live struct {
 	HasOldManifests bool
 }
 
+// FactsMayLag is added to a refusal that is based on the facts, if the user can remove its cause directly in Kafka. No
+// Kubernetes event reports such a change, so the refusal is repeated until the operator next observes Kafka.
+const FactsMayLag = "Sluice can take a few minutes to notice a change made directly in Kafka"
+
 // Facts returns the cluster's facts, whether Sluice or Strimzi runs the cluster; nil if there are none.
 func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.SluiceClusterFacts, r.StrimziClusterFacts) }
 
