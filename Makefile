@@ -288,7 +288,7 @@ previous:
 
 .PHONY: test-install
 test-install: test-assets previous ## Upgrade from UPGRADE_FROM (the last release) under load, stop replicas, uninstall, and fire all alerts
-	go test ./test/e2e -v -count=1 -timeout 40m -run '^Test(InstallationSucceeds|HelmUpgrade|AdmissionKeepsWorking|HelmUninstall|NamespacedUninstall|EveryAlert)'
+	go test ./test/e2e -v -count=1 -timeout 40m $(KEEP_LOGS) -run '^Test(InstallationSucceeds|HelmUpgrade|AdmissionKeepsWorking|HelmUninstall|NamespacedUninstall|EveryAlert)'
 
 # CONTRIBUTING.md describes CONTEXT and IMAGE. The flags of the previous release's build are those of the image, whose
 # compiled libraries it so shares.

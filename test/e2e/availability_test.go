@@ -142,11 +142,12 @@ func (c *cluster) startAdmissions() *admissions {
 				return
 			}
 			a.running.Go(func() {
+				sent := time.Now()
 				err := c.admit(c.t.Context(), i%2 == 0)
 				a.mu.Lock()
 				defer a.mu.Unlock()
 				if a.answered++; err != nil {
-					a.failures = append(a.failures, err)
+					a.failures = append(a.failures, fmt.Errorf("sent at %s, failed after %s: %w", sent.Format(time.StampMilli), time.Since(sent).Round(time.Millisecond), err))
 				}
 			})
 		}
@@ -222,6 +223,6 @@ func (a *admissions) stop(what string) []error {
 func (a *admissions) stopAndVerify(what string) {
 	a.c.t.Helper()
 	if failures := a.stop(what); len(failures) > 0 {
-		a.c.t.Errorf("%s: requests failed, the first: %v", what, failures[0])
+		a.c.t.Errorf("%s: requests failed, of which up to 100 follow:\n%v", what, errors.Join(failures[:min(len(failures), 100)]...))
 	}
 }
