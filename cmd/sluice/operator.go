@@ -86,8 +86,8 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 	}
 	certSource := certs.NewSource(clock.RealClock{})
 	managerOpts := managerOptions(opts, certSource, log)
-	// After SIGTERM, keep serving webhooks for ShutdownDelay, because API servers still call this pod for a while. The new ctx is
-	// canceled only after that delay.
+	// After SIGTERM, keep serving webhooks for at least ShutdownDelay, because API servers still call this pod for a while. The new
+	// ctx is canceled only after that.
 	ctx, managerOpts.WebhookServer = webhooks.Drain(ctx, managerOpts.WebhookServer, clock.RealClock{}, opts.Webhooks.ShutdownDelay)
 	mgr, err := ctrl.NewManager(config, managerOpts)
 	if err != nil {

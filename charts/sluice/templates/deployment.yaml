@@ -57,7 +57,7 @@ spec:
       {{- end }}
       # The servers in externalClusters may be Services.
       dnsPolicy: {{ .Values.dnsPolicy | default (ternary "ClusterFirstWithHostNet" "ClusterFirst" .Values.hostNetwork) }}
-      # Longer than the preStop hook, the shutdown delay and the 30 s that the manager has to stop.
+      # Longer than the preStop hook, the shutdown delay of up to 20 s and the 30 s that the manager has to stop.
       terminationGracePeriodSeconds: 60
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}

@@ -44,7 +44,7 @@ func (o *Operator) addWebhookFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&w.Enabled, "webhooks", w.Enabled, "serve the admission webhooks")
 	fs.StringVar(&w.BindAddress, "webhook-bind-address", w.BindAddress, "address that the webhook server listens on; empty for all addresses")
 	fs.IntVar(&w.Port, "webhook-port", w.Port, "port that the webhook server listens on")
-	fs.DurationVar(&w.ShutdownDelay, "webhook-shutdown-delay", w.ShutdownDelay, "how long requests are still answered after SIGTERM, while API servers move to other replicas")
+	fs.DurationVar(&w.ShutdownDelay, "webhook-shutdown-delay", w.ShutdownDelay, "how long requests are still answered after SIGTERM, while API servers move to other replicas; each request restarts this delay, for at most 15s more")
 	fs.StringVar(&w.ValidatingConfiguration, "validating-webhook-configuration", w.ValidatingConfiguration,
 		"ValidatingWebhookConfiguration whose caBundle the operator sets; empty for none")
 	fs.StringVar(&w.MutatingConfiguration, "mutating-webhook-configuration", w.MutatingConfiguration,

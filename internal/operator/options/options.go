@@ -82,7 +82,7 @@ type Webhooks struct {
 	// BindAddress and Port are where the webhook server listens. An empty address means all addresses.
 	BindAddress string
 	Port        int
-	// ShutdownDelay is how long requests are still answered after SIGTERM.
+	// ShutdownDelay is how long the webhook server must go without a request after SIGTERM before it stops.
 	ShutdownDelay time.Duration
 	// ValidatingConfiguration and MutatingConfiguration name the webhook
 	// configurations whose caBundle is kept up to date; empty for none.
