@@ -345,7 +345,8 @@ func (o *Operator) WaitReady(ctx context.Context) error {
 // gracefully.
 func (o *Operator) Stop() error {
 	if !o.process.stop(startTimeout) {
-		return fmt.Errorf("the operator did not stop gracefully: %w (log: %s)", errors.Join(o.process.err, errors.New("no clean exit")), o.Log)
+		return fmt.Errorf("the operator did not stop gracefully: %w\nThe end of %s:\n%s",
+			errors.Join(o.process.err, errors.New("no clean exit")), o.Log, tail(o.Log, 4000))
 	}
 	return nil
 }
