@@ -117,10 +117,17 @@ func (e *topicEnv) leaveNothing() {
 // withQueues makes an operator report the state of its queues, which settled needs.
 const withQueues = "--enable-debug=true"
 
+// withLease turns leader election on, for a test in which an operator must take over from one that has crashed.
+const withLease = "--leader-elect=true"
+
 // start runs the operator until stop, kill or the test's end.
+//
+// Leader election is off unless the arguments include withLease. These tests send thousands of writes to an API server that
+// shares its processors with many brokers. It can then take so long to renew a Lease that the leader exits, and there is no
+// kubelet here to restart it.
 func (e *topicEnv) start(args ...string) {
 	e.Helper()
-	op, err := e.installed.StartOperator(e.Context(), append([]string{withQueues}, args...)...)
+	op, err := e.installed.StartOperator(e.Context(), append([]string{withQueues, "--leader-elect=false"}, args...)...)
 	if err != nil {
 		e.Fatal(err)
 	}
@@ -298,7 +305,7 @@ func (e *topicEnv) idle() bool {
 			return q.Waiting == 0 && q.InFlight == 0
 		}
 	}
-	return false // it does not lead yet
+	return false // the controller has not started yet
 }
 
 // calls describes the batches and the Admin calls, by API, since an earlier reading.

@@ -128,8 +128,7 @@ func topicsThroughCrashes(e *topicEnv) {
 	e.waitInKafka(n)
 	ids := e.details()
 
-	// The second operator had to wait for the Lease of the first operator to expire.
-	e.start(passing, "--leader-elect=false")
+	e.start(passing)
 	e.waitTopics(n, isReady)
 	third := e.settled()
 	e.Logf("after both crashes: %s", third.calls(reading{}))
@@ -199,7 +198,7 @@ func topicRenamedWhileCreated(e *topicEnv) {
 			rename()
 		}
 		return gate.Pass, nil
-	}, func() { e.start(passing, "--leader-elect=false") })
+	}, func() { e.start(passing) })
 	e.create(0, apiv1.KafkaTopicSpec{})
 	e.until(func(context.Context) error { return e.says(0, apiv1.ReasonNotSupported) })
 	e.waitInKafka(1)

@@ -43,7 +43,7 @@ func factorsChangeDespiteACrash(e *topicEnv) {
 			return gate.Mute, nil
 		}
 		return gate.Pass, nil
-	}, func() { e.start(table) })
+	}, func() { e.start(table, withLease) })
 	e.create(raised, apiv1.KafkaTopicSpec{Partitions: ptr.To[int64](partitions), Replicas: ptr.To[int64](1)})
 	e.create(lowered, apiv1.KafkaTopicSpec{Partitions: ptr.To[int64](1), Replicas: ptr.To[int64](3)})
 	e.until(func(context.Context) error { return errors.Join(e.ready(raised), e.ready(lowered)) })
@@ -69,7 +69,7 @@ func factorsChangeDespiteACrash(e *topicEnv) {
 	if e.records() == 0 {
 		t.Error("what is being copied is not stored")
 	}
-	e.start(table)
+	e.start(table, withLease)
 	e.until(func(context.Context) error {
 		for i, factor := range map[int]int{raised: 3, lowered: 2} {
 			for _, p := range e.details()[e.inKafka(i)].Partitions {

@@ -184,7 +184,7 @@ func (w *realWorld) Run(operator sequences.Operator, restart bool) {
 			w.values["controllers"] = map[bool][]any{true: {"topic"}, false: {}}[controls]
 			w.must(w.installed.Upgrade(w.Context(), os.Stderr, w.values))
 		}
-		w.start("--leader-elect=false", "--resync-interval=1h", "--max-batch-linger=10ms")
+		w.start("--resync-interval=1h", "--max-batch-linger=10ms")
 		w.controls = controls
 	}
 	wasStrimzi := w.running == sequences.Strimzi
