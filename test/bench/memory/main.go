@@ -145,30 +145,11 @@ func (b *bench) measure(ctx context.Context, what string, step error) (int64, er
 	if err != nil {
 		return 0, fmt.Errorf("waiting for the operator to notice %d ConfigMaps: %w", b.created, err)
 	}
-	rest, err := b.atRest(ctx)
+	rest, err := machine.RestingRSS(ctx, b.operator, b.rest)
 	if err != nil {
 		return 0, err
 	}
 	peak, err := machine.PeakRSS(b.operator.PID())
 	fmt.Printf("%-40s at rest %5.1f MiB, peak %5.1f MiB\n", what, float64(rest)/(1<<20), float64(peak)/(1<<20))
 	return rest, err
-}
-
-// atRest is the lowest resident memory after some garbage collections. Go makes one every two minutes, and
-// returns memory that was in use only after further ones.
-func (b *bench) atRest(ctx context.Context) (lowest int64, err error) {
-	for range 3 {
-		if _, err := b.operator.Ask(ctx, "GET", "/debug/pprof/heap?gc=1"); err != nil {
-			return 0, err
-		}
-	}
-	end := time.Now().Add(b.rest)
-	err = wait.PollUntilContextCancel(ctx, 200*time.Millisecond, true, func(context.Context) (bool, error) {
-		rss, err := machine.RSS(b.operator.PID())
-		if lowest == 0 || rss < lowest {
-			lowest = rss
-		}
-		return time.Now().After(end), err
-	})
-	return lowest, err
 }

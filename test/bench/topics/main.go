@@ -99,7 +99,7 @@ func parse(args []string, env string) (options, error) {
 	flags.IntVar(&opts.batch, "batch", opts.batch, "topics to create, change and delete")
 	flags.IntVar(&opts.changes, "changes", opts.changes, "changes to make during resyncs")
 	flags.IntVar(&opts.rounds, "rounds", opts.rounds, "how often each thing is measured, in turn with its bare counterpart; the median counts")
-	flags.DurationVar(&opts.memoryWait, "memory-wait", opts.memoryWait, "how long after a garbage collection the lowest memory is looked for")
+	flags.DurationVar(&opts.memoryWait, "memory-wait", opts.memoryWait, "how long the memory is watched after garbage collections")
 	only := flags.String("only", "", "parts to measure, with commas between: "+strings.Join(parts, ", ")+"; all where empty")
 	flags.StringVar(&opts.profiles, "profiles", "", "folder to write profiles of the operator to, which costs some of its time")
 	if err := flags.Parse(args); err != nil {

@@ -158,31 +158,11 @@ func (s *stage) counted(ctx context.Context) (c counts, err error) {
 	}, nil
 }
 
-func (s *stage) measureMemory(ctx context.Context, m *size) error {
-	if _, err := s.operator.Ask(ctx, "GET", "/debug/pprof/heap?gc=1"); err != nil {
+func (s *stage) measureMemory(ctx context.Context, m *size) (err error) {
+	if m.rss, err = machine.RestingRSS(ctx, s.operator, s.memoryWait); err != nil {
 		return err
 	}
-	ctx, stop := context.WithTimeout(ctx, s.memoryWait)
-	defer stop()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		rss, err := machine.RSS(s.operator.PID())
-		if err != nil {
-			return err
-		}
-		if m.rss == 0 || rss < m.rss {
-			m.rss = rss
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return ctx.Err()
-			}
-			return s.writeProfile(context.WithoutCancel(ctx), fmt.Sprintf("heap-%d.pprof", m.topics), "/debug/pprof/heap")
-		}
-	}
+	return s.writeProfile(ctx, fmt.Sprintf("heap-%d.pprof", m.topics), "/debug/pprof/heap")
 }
 
 func (s *stage) measureChanges(ctx context.Context, m *size) (err error) {
