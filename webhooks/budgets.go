@@ -23,13 +23,8 @@ type budgetTracker struct {
 	synced toolscache.InformerSynced
 
 	mu sync.RWMutex
-	// ledgers has the running total for each policy and namespace.
-	ledgers map[budgetKey]*policy.Ledger
-}
-
-type budgetKey struct {
-	policy    *policy.Policy
-	namespace string
+	// ledgers has the running totals of each namespace.
+	ledgers map[string]*policy.Ledger
 }
 
 var _ toolscache.ResourceEventHandler = (*budgetTracker)(nil)
@@ -43,7 +38,7 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 	if err != nil {
 		return nil, err
 	}
-	b := &budgetTracker{policies: policies, ledgers: map[budgetKey]*policy.Ledger{}}
+	b := &budgetTracker{policies: policies, ledgers: map[string]*policy.Ledger{}}
 	registration, err := informer.AddEventHandler(b)
 	if err != nil {
 		return nil, err
@@ -63,7 +58,7 @@ func (b *budgetTracker) usageIn(ctx context.Context, namespace string) (policy.U
 		defer b.mu.RUnlock()
 		// Without returns the usage of the budget by all KafkaTopics except the one named resourceName. clusterAndTopicName is
 		// that resource's topic in Kafka, as "cluster/name", so that a topic counts only once if several resources name it.
-		return b.ledgers[budgetKey{p, namespace}].Without(resourceName, clusterAndTopicName)
+		return b.ledgers[namespace].Without(p, resourceName, clusterAndTopicName)
 	}, nil
 }
 
@@ -82,19 +77,16 @@ func (b *budgetTracker) OnDelete(deleted any) {
 func (b *budgetTracker) OnUpdate(before, after any) {
 	old, _ := before.(*apiv1.KafkaTopic)
 	topic, _ := after.(*apiv1.KafkaTopic)
+	resource := cmp.Or(topic, old)
+	if resource == nil {
+		return
+	}
+	share := b.policies.BudgetShareOf(topic) // zero after a deletion
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, p := range b.policies {
-		// The share says how many partitions the KafkaTopic counts against the budget of p. It is zero for nil.
-		if share := p.BudgetShareOf(topic); share != p.BudgetShareOf(old) {
-			resource := cmp.Or(topic, old)
-			key := budgetKey{p, resource.Namespace}
-			if b.ledgers[key] == nil {
-				b.ledgers[key] = &policy.Ledger{}
-			}
-			if b.ledgers[key].Set(resource.Name, share); b.ledgers[key].Empty() {
-				delete(b.ledgers, key)
-			}
-		}
+	ledger := cmp.Or(b.ledgers[resource.Namespace], &policy.Ledger{})
+	b.ledgers[resource.Namespace] = ledger
+	if ledger.Set(resource.Name, share); ledger.Empty() {
+		delete(b.ledgers, resource.Namespace)
 	}
 }

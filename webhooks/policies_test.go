@@ -84,7 +84,7 @@ func decoded[T any, P interface {
 }
 
 func countedBudgets(policies policy.Set, objects ...client.Object) *budgetTracker {
-	b := &budgetTracker{policies: policies, ledgers: map[budgetKey]*policy.Ledger{}, synced: func() bool { return true }}
+	b := &budgetTracker{policies: policies, ledgers: map[string]*policy.Ledger{}, synced: func() bool { return true }}
 	for _, o := range objects {
 		b.OnAdd(o, true)
 	}

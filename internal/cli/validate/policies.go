@@ -23,10 +23,10 @@ type policyChecker struct {
 	all policy.Set
 
 	mu sync.Mutex
-	// charges caches how much each topic counts against the budget of each policy.
-	charges map[*manifest]map[*policy.Policy]policy.BudgetShare
+	// charges caches how much each topic counts against the budgets.
+	charges map[*manifest]policy.BudgetShare
 	// totals caches, for each group of topics that are applied together, how much of each policy's budget they use.
-	totals map[budgetScope]map[*policy.Policy]*policy.Ledger
+	totals map[budgetScope]*policy.Ledger
 	// refusedIfExternal are the topics that pass the policies here, but would be refused if their cluster is external.
 	refusedIfExternal []*manifest
 }
@@ -120,41 +120,32 @@ func (l *relatedLookup) budgetUsed(budgetPolicy *policy.Policy, _, topic string)
 		scope.fileOrFolder = file.parent
 	}
 	if p.totals == nil {
-		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.BudgetShare{}
+		p.totals, p.charges = map[budgetScope]*policy.Ledger{}, map[*manifest]policy.BudgetShare{}
 	}
 	if p.totals[scope] == nil {
-		fileLookup, ledgers := &relatedLookup{set: l.set, subject: &manifest{file: l.subject.file}}, map[*policy.Policy]*policy.Ledger{}
+		fileLookup, ledger := &relatedLookup{set: l.set, subject: &manifest{file: l.subject.file}}, &policy.Ledger{}
 		for k := range l.set.byKey {
 			if k.kind == apiv1.KindKafkaTopic && k.namespace == scope.namespace {
-				for topicPolicy, charge := range p.chargesOf(fileLookup.find(k)) {
-					if ledgers[topicPolicy] == nil {
-						ledgers[topicPolicy] = &policy.Ledger{}
-					}
-					ledgers[topicPolicy].Set(k.name, charge)
-				}
+				ledger.Set(k.name, p.chargeOf(fileLookup.find(k)))
 			}
 		}
-		p.totals[scope] = ledgers
+		p.totals[scope] = ledger
 	}
 	// Without leaves out only the named KafkaTopic. It uses topic to report separately the partitions that other KafkaTopics
 	// declare for the same topic, so that the topic is not counted twice.
-	return p.totals[scope][budgetPolicy].Without(l.subject.name, topic)
+	return p.totals[scope].Without(budgetPolicy, l.subject.name, topic)
 }
 
-// chargesOf returns how much a KafkaTopic counts against the partition budget of each policy. The caller holds p.mu.
-func (p *policyChecker) chargesOf(m *manifest) map[*policy.Policy]policy.BudgetShare {
-	if m == nil || m.object == nil || p.charges[m] != nil {
-		return p.charges[m]
+// chargeOf returns how much a KafkaTopic counts against the partition budgets. The caller holds p.mu.
+func (p *policyChecker) chargeOf(m *manifest) policy.BudgetShare {
+	charge, cached := p.charges[m]
+	if cached || m == nil || m.object == nil {
+		return charge
 	}
-	t, charges := m.decodeFullTopic(), map[*policy.Policy]policy.BudgetShare{}
-	for _, topicPolicy := range p.all {
-		if charge := topicPolicy.BudgetShareOf(t); charge.Partitions > 0 {
-			if m.incompleteness.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
-				charge.Topic = ""
-			}
-			charges[topicPolicy] = charge
-		}
+	charge = p.all.BudgetShareOf(m.decodeFullTopic())
+	if m.incompleteness.hasPlaceholderAt("spec.topicName") { // the placeholder may stand for any topic
+		charge.Topic = ""
 	}
-	p.charges[m] = charges
-	return charges
+	p.charges[m] = charge
+	return charge
 }

@@ -5,9 +5,9 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 // Charge returns how many partitions a KafkaTopic takes from the policy's partition budget, which limits the total number of
 // partitions in a namespace.
 //
-// Deprecated: Use BudgetShareOf. This method remains for compatibility, because callers can reach a Policy through exported
+// Deprecated: Use Set.BudgetShareOf. This method remains for compatibility, because callers can reach a Policy through exported
 // option structs.
-func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.BudgetShareOf(t).Partitions }
+func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return Set{p}.BudgetShareOf(t).Partitions }
 
 // partitionsOfOthers returns how much of the policy's partition budget the other KafkaTopics of the namespace use. share is the
 // checked KafkaTopic's own share of the budget, and share.Topic identifies its topic in Kafka.
