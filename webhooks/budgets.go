@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"sync"
 
 	toolscache "k8s.io/client-go/tools/cache"
@@ -27,6 +28,8 @@ type budgetTracker struct {
 	ledgers map[string]*policy.Ledger
 }
 
+var errNotCounted = errors.New("the partitions of the stored topics have not been counted yet")
+
 var _ toolscache.ResourceEventHandler = (*budgetTracker)(nil)
 
 // watchBudgets starts to count the partitions of the stored topics. It returns nil if no policy has a budget.
@@ -47,11 +50,20 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 	return b, nil
 }
 
+// ready is a readiness check that fails until all stored topics have been counted. Counting ends later than the cache syncs, and
+// a pod that took requests in between would delay or refuse valid topics that another pod could have admitted.
+func (b *budgetTracker) ready(*http.Request) error {
+	if !b.synced() {
+		return errNotCounted
+	}
+	return nil
+}
+
 // usageIn returns a function that looks up how much of a policy's budget is used in a namespace, without the KafkaTopic that is
 // being validated. usageIn waits until all stored topics have been counted.
 func (b *budgetTracker) usageIn(ctx context.Context, namespace string) (policy.UsageLookup, error) {
 	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
-		return nil, errors.New("the partitions of the stored topics have not been counted yet")
+		return nil, errNotCounted
 	}
 	return func(p *policy.Policy, resourceName, clusterAndTopicName string) policy.Usage {
 		b.mu.RLock()

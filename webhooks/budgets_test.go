@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
@@ -12,6 +13,19 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 )
+
+func TestOperatorIsNotReadyUntilTheStoredTopicsAreCountedForBudgets(t *testing.T) {
+	t.Parallel()
+	counted := false
+	tracker := &budgetTracker{synced: func() bool { return counted }}
+	if err := tracker.ready(nil); !errors.Is(err, errNotCounted) {
+		t.Errorf("while counting: got %v", err)
+	}
+	counted = true
+	if err := tracker.ready(nil); err != nil {
+		t.Errorf("after counting: got %v", err)
+	}
+}
 
 // BenchmarkCountingBudgets counts 100,000 topics, each of which matches every policy. Another policy should cost far less
 // memory than the first one.

@@ -315,6 +315,23 @@ func (in *Installation) filesOf(v corev1.Volume) map[string]string {
 	return files
 }
 
+// Ready returns an error unless the operator has the named readiness check and passes it. The empty name stands for all checks.
+func (o *Operator) Ready(ctx context.Context, check string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(o.ready+"/"+check, "/"), nil)
+	if err != nil {
+		return err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s answers %s", req.URL.Path, resp.Status)
+	}
+	return nil
+}
+
 // WaitReady waits until the operator says that it is ready.
 func (o *Operator) WaitReady(ctx context.Context) error {
 	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, startTimeout, true, func(ctx context.Context) (bool, error) {
@@ -323,17 +340,7 @@ func (o *Operator) WaitReady(ctx context.Context) error {
 			return false, o.process.ended()
 		default:
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, o.ready, nil)
-		if err != nil {
-			return false, err
-		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			// Not listening yet.
-			return false, nil
-		}
-		defer func() { _ = resp.Body.Close() }()
-		return resp.StatusCode == http.StatusOK, nil
+		return o.Ready(ctx, "") == nil, nil
 	})
 	if err != nil {
 		return fmt.Errorf("waiting for the operator to be ready: %w\nThe end of %s:\n%s", err, o.Log, tail(o.Log, 2000))

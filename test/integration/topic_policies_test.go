@@ -194,6 +194,9 @@ func topicsUnderOwnPolicies(e *topicEnv) {
 		e.Fatal(err)
 	}
 	e.start(e.table(e.kafka.Bootstrap()...))
+	if err := e.operator.Ready(e.Context(), "budgets"); err != nil {
+		e.Errorf("readiness does not wait for the budgets: %v", err)
+	}
 	refusedBy(theft, "policy-topic-name")
 	refusedBy(e.topic(1, spec(5)), "policy-budget")
 	refusedBy(e.topic(1, spec(4)))
