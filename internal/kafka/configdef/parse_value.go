@@ -17,13 +17,10 @@ func trimLikeJava(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' })
 }
 
-var (
-	listSeparator = regexp.MustCompile(`[ \t\n\v\f\r]*,[ \t\n\v\f\r]*`)
-	// javaDouble is the grammar of Java's Double.valueOf.
-	javaDouble = regexp.MustCompile(`^[+-]?(?:NaN|Infinity|` +
-		`(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[fFdD]?|` +
-		`0[xX](?:[0-9a-fA-F]+\.?|[0-9a-fA-F]*\.[0-9a-fA-F]+)[pP][+-]?[0-9]+[fFdD]?)$`)
-)
+// javaDouble is the grammar of Java's Double.valueOf.
+var javaDouble = regexp.MustCompile(`^[+-]?(?:NaN|Infinity|` +
+	`(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?[fFdD]?|` +
+	`0[xX](?:[0-9a-fA-F]+\.?|[0-9a-fA-F]*\.[0-9a-fA-F]+)[pP][+-]?[0-9]+[fFdD]?)$`)
 
 // Items splits the value of a config of type List into its items, and keeps their order.
 func Items(list string) []string {
@@ -31,7 +28,11 @@ func Items(list string) []string {
 	if list == "" {
 		return nil
 	}
-	return listSeparator.Split(list, -1)
+	items := strings.Split(list, ",")
+	for i, item := range items {
+		items[i] = strings.Trim(item, " \t\n\v\f\r") // Kafka's separator includes the white space around a comma
+	}
+	return items
 }
 
 func (t Type) bitSize() int {
