@@ -152,9 +152,8 @@ func (c *checker) checkBudget() {
 	if c.policy.partitionBudget == nil {
 		return
 	}
-	share := shareOf(c.topic, c.Status)
-	used := c.partitionsOfOthers(share)
-	budget, requested, otherTopics := *c.policy.partitionBudget, share.Partitions, used.OtherTopics
+	used := c.partitionsOfOthers()
+	budget, requested, otherTopics := *c.policy.partitionBudget, c.share.Partitions, used.OtherTopics
 	// A new resource may take over the partitions that are already counted for its topic, even if the namespace is over its
 	// budget, because the total does not grow.
 	available := max(budget-otherTopics, used.SameTopic)

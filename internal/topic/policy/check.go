@@ -124,6 +124,8 @@ func startsManagingATopic(old, t *apiv1.KafkaTopic) bool {
 func (s Set) violations(r Request, t *apiv1.KafkaTopic) []Violation {
 	// Cluster.Of returns the config values that the topic will have once t is applied.
 	c := checker{Request: r, topic: t, effectiveValues: r.Cluster.Of(t), valueCache: map[string]effective.Value{}}
+	c.share = shareOf(t, r.Status)
+	c.retentionMayApply = !c.effectiveValue(effective.CleanupPolicy).Known || effective.Values(c.effectiveValue).RetentionApplies()
 	for _, c.policy = range s {
 		if c.policy.appliesTo(t) {
 			c.checkName()
@@ -146,6 +148,10 @@ type checker struct {
 	effectiveValues effective.Values
 	// valueCache has the results of effectiveValues, because many policies ask for the same configs.
 	valueCache map[string]effective.Value
+	// share and retentionMayApply depend only on the topic, so they are computed once for all policies.
+	share             BudgetShare
+	retentionMayApply bool
+
 	violations []Violation
 }
 

@@ -33,10 +33,13 @@ func BenchmarkFiftyMatchingPolicies(b *testing.B) {
 	}
 	set, err := Parse("f", strings.NewReader(text))
 	topic := &apiv1.KafkaTopic{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "team-1.orders.10000"}, Spec: apiv1.KafkaTopicSpec{Partitions: new(int64(3)), Replicas: new(int64(3))},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "team-1.orders.10000", Labels: map[string]string{apiv1.LabelCluster: "my-cluster"}},
+		Spec:       apiv1.KafkaTopicSpec{Partitions: new(int64(3)), Replicas: new(int64(3))},
 	}
+	ledger := &Ledger{}
+	ledger.Set(topic.Name, set.BudgetShareOf(topic))
 	for b.Loop() {
-		if found := set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy) int64 { return 1 }}); err != nil || found != nil {
+		if found := set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Usage: ledger.Without}); err != nil || found != nil {
 			b.Fatal(err, found)
 		}
 	}

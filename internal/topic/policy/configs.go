@@ -35,7 +35,7 @@ func (c *checker) effectiveValue(config string) effective.Value {
 func (c *checker) hasEffect(config string) bool {
 	switch config {
 	case effective.RetentionMs, effective.RetentionBytes:
-		return !c.effectiveValue(effective.CleanupPolicy).Known || effective.Values(c.effectiveValue).RetentionApplies()
+		return c.retentionMayApply
 	case "local.retention.ms", "local.retention.bytes":
 		tiered := c.effectiveValue(effective.RemoteStorage)
 		return !tiered.Known || tiered.True()

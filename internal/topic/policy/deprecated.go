@@ -9,11 +9,10 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 // option structs.
 func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return Set{p}.BudgetShareOf(t).Partitions }
 
-// partitionsOfOthers returns how much of the policy's partition budget the other KafkaTopics of the namespace use. share is the
-// checked KafkaTopic's own share of the budget, and share.Topic identifies its topic in Kafka.
-func (c *checker) partitionsOfOthers(share BudgetShare) Usage {
+// partitionsOfOthers returns how much of the policy's partition budget the other KafkaTopics of the namespace use.
+func (c *checker) partitionsOfOthers() Usage {
 	if c.Usage != nil {
-		return c.Usage(c.policy, c.topic.Name, share.Topic)
+		return c.Usage(c.policy, c.topic.Name, c.share.Topic)
 	}
 	// The caller has set only the deprecated lookup function Request.Used. Its total includes the old version of the checked
 	// KafkaTopic, so subtract that version's partitions.
