@@ -82,6 +82,7 @@ linters:
             - "!**/internal/cli/livecluster/**"
             - "!**/internal/operator/options/**"
             - "!**/internal/operator/metrics/**"
+            - "!**/internal/kube/deletionhold/**"
             - "!**/internal/kube/events/**"
             - "!**/internal/kube/labelled/**"
             - "!**/internal/kube/podsets/**"

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
@@ -103,6 +104,10 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 	topicOpts.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
 	topicOpts.Namespaced = opts.Namespaced()
 	topicOpts.Debug = opts.Serving.EnableDebug
+	if opts.Webhooks.Enabled { // only the webhooks refuse deletions and enforce policies
+		topicOpts.DeletionHoldLease = types.NamespacedName{Namespace: opts.Namespace, Name: deletionhold.LeaseName}
+		topicOpts.HasPolicies = len(opts.Policies) > 0
+	}
 	engineOptions := func(c connection.Cluster) replicationfactor.Options {
 		// In MoveRecord and MoveLimits, "move" is a noun that means a reassignment. MoveRecord returns the store in which ongoing
 		// reassignments are saved.

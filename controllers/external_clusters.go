@@ -18,7 +18,7 @@ func externalClusters(opts options.Operator) ([]connection.Cluster, error) {
 			return nil, err
 		}
 		cluster := connection.Cluster{
-			Name: c.Name, Namespaces: c.Namespaces, BootstrapServers: c.BootstrapServers,
+			Name: c.Name, Namespaces: c.Namespaces, BootstrapServers: c.BootstrapServers, LeadsTo: opts.KafkasBehind(c),
 			// Alterable has the topic configs that Sluice may change.
 			Alterable: alterableConfigs,
 			// SkipReview turns off the warning about brokers that have auto.create.topics.enable=true.

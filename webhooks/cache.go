@@ -17,7 +17,6 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
-	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
@@ -177,7 +176,8 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 		}
 		related.Topics = append(related.Topics, others...)
 	}
-	return related, nil
+	err := s.addTopicsOfOtherRoutes(ctx, &related, t, namespaces)
+	return related, err
 }
 
 // externalCluster returns the external cluster with this name that serves the namespace, or nil if there is none.
@@ -190,18 +190,21 @@ func (s cacheSource) externalCluster(namespace, name string) *Cluster {
 	return nil
 }
 
-// AllTopics implements validation.Source.
-func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
-	if s.externalCluster(kafka.Namespace, kafka.Name) != nil {
-		return nil, nil
+// AllTopics implements validation.Source. It includes the KafkaTopics of the external clusters that lead to the Kafka.
+func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) (topics []apiv1.KafkaTopic, err error) {
+	links, labels := linksOf(s.externalClusters), []string{kafka.Name}
+	for _, route := range routesTo(kafka, links) {
+		labels = append(labels, route.Name)
 	}
-	var list apiv1.KafkaTopicList
-	// The list selects by label in all namespaces, and is filtered below. The cache has no index of topics by namespace.
-	err := s.reader.List(ctx, &list, client.MatchingLabels{apiv1.LabelCluster: kafka.Name}, withoutCopying)
-	if err != nil && !meta.IsNoMatchError(err) {
-		return nil, fmt.Errorf("looking up the topics in namespace %s: %w", kafka.Namespace, err)
+	for _, label := range slices.Compact(slices.Sorted(slices.Values(labels))) {
+		// The list selects by label in all namespaces, and is filtered below. The cache has no index of topics by namespace.
+		var labeled apiv1.KafkaTopicList
+		if err := list(ctx, s.reader, &labeled, client.MatchingLabels{apiv1.LabelCluster: label}); err != nil {
+			return nil, err
+		}
+		topics = append(topics, slices.DeleteFunc(labeled.Items, func(t apiv1.KafkaTopic) bool { return !links.IsTopicOf(&t, kafka) })...)
 	}
-	return slices.DeleteFunc(list.Items, func(t apiv1.KafkaTopic) bool { return !effective.IsTopicOf(&t, kafka) }), nil
+	return topics, nil
 }
 
 // PoolsWithPodNames returns the node pools whose pod names have the same prefix as those of pool, and so could collide with

@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/decode"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -29,7 +30,8 @@ import (
 //
 // If the related objects cannot be read, the deletion of a node pool is refused, and other deletions are accepted with a
 // warning. This matches the failurePolicy in the Helm chart, which applies while Sluice is down. The deletion of a protected
-// Kafka or KafkaTopic is refused even then, because that check needs no related objects.
+// Kafka or KafkaTopic is refused even then, because that check needs no related objects. So is the deletion of a topic whose
+// Kafka is known to be protected, if it is unknown whether the topic is held.
 func (h *handler) handleDeletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
 	object, err := h.decodeDeletedObject(raw)
 	if err != nil {
@@ -37,9 +39,13 @@ func (h *handler) handleDeletion(ctx context.Context, req admission.Request, raw
 	}
 	result, err := h.validator.validateDeletion(ctx, object)
 	switch {
-	case err == nil:
-		return h.respond(req, object.GetName(), result)
-	case h.kind == apiv1.KindKafkaNodePool:
+	case err == nil, len(result.Refusals) > 0:
+		resp := h.respond(req, object.GetName(), result)
+		if kafka, isKafka := object.(*apiv1.Kafka); isKafka && !resp.Allowed {
+			return resp.WithWarnings(h.holdTopics(ctx, req, kafka)...)
+		}
+		return resp
+	case h.kind == apiv1.KindKafkaNodePool, errors.Is(err, errHoldUnknown):
 		return h.refuseAsUnavailable(object.GetName(), err)
 	}
 	return h.allowUnchecked(req, object.GetName(), "metadata.name",
@@ -77,9 +83,11 @@ func (v validator) validateDeletion(ctx context.Context, object validation.Objec
 			return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.relatedToKafka(ctx, o) })
 		}
 	case *apiv1.KafkaTopic:
-		if !o.Protected() { // another KafkaTopic for the same topic in Kafka may be protected
+		if !o.Protected() || !effective.IsManageableByAnyOperator(o) { // another KafkaTopic for the same topic may be protected
 			related, err := validation.FindRelated(ctx, v.source, o, nil /* no old version */)
-			return validation.ValidateDeletion(o, related), err
+			var holdErr error
+			related.DeletionHold, holdErr = v.holdOn(ctx, o)
+			return validation.ValidateDeletion(o, related), errors.Join(err, holdErr)
 		}
 	case *metav1.PartialObjectMetadata:
 		related, err := v.dependentsOf(ctx, o)
@@ -128,9 +136,7 @@ func (v validator) relatedToKafka(ctx context.Context, kafka *apiv1.Kafka) (rela
 	if related.Pools, _, err = v.source.Pools(ctx, kafka); err != nil {
 		return related, err
 	}
-	related.AllTopics, err = v.source.AllTopics(ctx, kafka)
-	related.PVCs = v.pvcsInNamespacesWithProtectedTopics(ctx, related.AllTopics)
-	return related, err
+	return v.withTopicsAndPVCs(ctx, related, kafka)
 }
 
 func (v validator) relatedToPool(ctx context.Context, pool *apiv1.KafkaNodePool) (rule.Related, error) {
@@ -138,18 +144,25 @@ func (v validator) relatedToPool(ctx context.Context, pool *apiv1.KafkaNodePool)
 	if err != nil || related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return related, err
 	}
-	related.AllTopics, err = v.source.AllTopics(ctx, related.Kafka)
-	related.PVCs = v.pvcsInNamespacesWithProtectedTopics(ctx, related.AllTopics)
+	return v.withTopicsAndPVCs(ctx, related, related.Kafka)
+}
+
+func (v validator) withTopicsAndPVCs(ctx context.Context, related rule.Related, kafka *apiv1.Kafka) (_ rule.Related, err error) {
+	related.ExternalClusters = v.externalClusters
+	related.AllTopics, err = v.source.AllTopics(ctx, kafka)
+	related.PVCs = v.pvcsOfKafkasWithProtectedTopics(ctx, related.AllTopics, *kafka)
 	return related, err
 }
 
-// pvcsInNamespacesWithProtectedTopics lists the PVCs in the namespaces that have a protected topic, so that the rules can
-// tell whether a cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
-func (v validator) pvcsInNamespacesWithProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
+// pvcsOfKafkasWithProtectedTopics lists the PVCs in the namespaces of the Kafkas that have a protected topic, so that the rules
+// can tell whether a cluster has disks to lose. If the PVCs cannot be read, the rules use the status of the node pools instead.
+func (v validator) pvcsOfKafkasWithProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic, kafkas ...apiv1.Kafka) map[string][]metav1.PartialObjectMetadata {
 	var namespaces []string
 	for i := range topics {
-		if topics[i].Protected() && !slices.Contains(namespaces, topics[i].Namespace) {
-			namespaces = append(namespaces, topics[i].Namespace)
+		for k := 0; k < len(kafkas) && topics[i].Protected(); k++ {
+			if kafka := &kafkas[k]; v.externalClusters.IsTopicOf(&topics[i], kafka) && !slices.Contains(namespaces, kafka.Namespace) {
+				namespaces = append(namespaces, kafka.Namespace)
+			}
 		}
 	}
 	return v.pvcsIn(ctx, namespaces...)
@@ -158,7 +171,7 @@ func (v validator) pvcsInNamespacesWithProtectedTopics(ctx context.Context, topi
 // pvcsIn returns the metadata of the Kafka clusters' PVCs, by namespace. A namespace whose PVCs cannot be listed is left out
 // without an error, because the rules can do without them.
 func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string][]metav1.PartialObjectMetadata {
-	if v.pvcsUnreadable {
+	if v.pvcsUnreadable || v.apiServer == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
@@ -191,14 +204,14 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	if object.Kind == protection.KindPod && protection.Protected(related.Kafka) {
 		related.PVCs = v.pvcsIn(ctx, object.Namespace)
 	}
-	if err != nil || object.Kind != protection.KindCRD {
+	if err != nil || object.Kind != protection.KindCRD && object.Kind != protection.KindNamespace {
 		return related, err
 	}
 	var topics apiv1.KafkaTopicList // read from the cache, because there can be too many to list from the API server
 	err = list(ctx, v.cache, &topics)
-	related.AllTopics = topics.Items
+	related.AllTopics, related.ExternalClusters = topics.Items, v.externalClusters
 	if protection.CRDOwnsDisks(object.Name) {
-		related.PVCs = v.pvcsInNamespacesWithProtectedTopics(apiServerCtx, related.AllTopics)
+		related.PVCs = v.pvcsOfKafkasWithProtectedTopics(apiServerCtx, related.AllTopics, related.Kafkas...)
 	}
 	return related, err
 }

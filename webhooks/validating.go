@@ -12,9 +12,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/decode"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/topic"
 )
 
 // requestTimeout limits the time for an admission request. It is less than the API server's timeout of five seconds, so that
@@ -31,21 +35,33 @@ type validator struct {
 	// mapper knows the kinds that the API server serves, and so tells whether cert-manager is installed.
 	mapper meta.RESTMapper
 	// pvcsUnreadable is Options.PVCsUnreadable.
-	pvcsUnreadable bool
+	pvcsUnreadable   bool
+	externalClusters effective.ExternalClusters
+	// holds is nil without Options.DeletionHoldLease.
+	holds *deletionhold.Store
 }
 
 // validateChange validates the creation or the update of an object. old is nil on creation. An error means that a related
 // object could not be read. A related object that does not exist is not an error.
 func (v validator) validateChange(ctx context.Context, object, old validation.Object) (rule.Result, error) {
-	related, err := validation.FindRelated(ctx, v.source, object, old)
+	source := v.source
+	if stored, _ := old.(*apiv1.KafkaTopic); stored.Protected() && v.apiServer != nil && topic.DropsCleanupConfig(object.(*apiv1.KafkaTopic), stored) {
+		// The same command may have changed the Kafka's defaults a moment ago, which the cache may not have seen yet.
+		source = uncachedKafkaSource{Source: source, apiServer: v.apiServer}
+	}
+	related, err := validation.FindRelated(ctx, source, object, old)
 	if err != nil {
 		return rule.Result{}, err
+	}
+	related.ExternalClusters = v.externalClusters
+	if stored, _ := old.(*apiv1.KafkaNodePool); stored != nil && protection.Protected(related.Kafka) && nodepool.RemovesVolumes(object.(*apiv1.KafkaNodePool), stored) {
+		related.PVCs = v.pvcsIn(ctx, stored.Namespace)
 	}
 	return validation.Validate(object, old, related, v.ruleOptionsFor(ctx, object)), nil
 }
 
 // handler answers the admission requests for one Kubernetes kind: it decodes the object and validates it. Dry runs get the same
-// answer, because the handler has no side effects.
+// answer, but never cause the only side effect, which is holdTopics.
 type handler struct {
 	responder
 	validator  validator

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/discovery"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -19,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
@@ -66,10 +68,12 @@ type Options struct {
 	Clusters []Cluster
 	// Policies are the organization's own rules for topics.
 	Policies policy.Set
+	// DeletionHoldLease is the Lease in which refused deletions of Kafkas are recorded. Without it, their topics are not held.
+	DeletionHoldLease types.NamespacedName
 }
 
-// Cluster is an external Kafka cluster: it has no Kafka resource, but the operator is configured to manage topics in it. Its
-// KafkaTopics can be in several namespaces.
+// Cluster is an external Kafka cluster, in which the operator is configured to manage topics. It needs no Kafka resource, and
+// its KafkaTopics can be in several namespaces.
 type Cluster struct {
 	// Name is the value of the label strimzi.io/cluster on the cluster's topics.
 	Name string
@@ -80,6 +84,9 @@ type Cluster struct {
 	ReplicasEngine bool
 	// Alterable, if set, overrides Options.Alterable for this cluster.
 	Alterable *topicplan.Alterable
+	// Kafkas are the Kafka resources that the cluster leads to if they exist. Their guards count the cluster's topics. The
+	// default is a Kafka with the cluster's name in each of its namespaces.
+	Kafkas []types.NamespacedName
 }
 
 // Cached returns the options (cache.Options.ByObject) that say which objects of built-in kinds are cached for the webhooks.
@@ -119,6 +126,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	source.externalClusters, source.policies, source.budgets = opts.Clusters, opts.Policies, budgets
 	v := validator{
 		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(), pvcsUnreadable: opts.PVCsUnreadable,
+		externalClusters: linksOf(opts.Clusters), holds: deletionhold.New(mgr.GetAPIReader(), mgr.GetClient(), opts.DeletionHoldLease),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, AlterableConfigs: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {

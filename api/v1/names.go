@@ -302,6 +302,9 @@ const (
 	ReasonReplicasChanging = "ReplicasChanging"
 	// ReasonTakingOver: the KafkaTopic has started to manage a topic that already existed, and its spec is not applied yet.
 	ReasonTakingOver = "TakingOver"
+	// ReasonTakenOverByRelease: Helm has recently created the KafkaTopic for a topic that already had records, so Sluice would
+	// keep the topic if the resource were deleted.
+	ReasonTakenOverByRelease = "TakenOverByRelease"
 	// ReasonTopicRecreated: the topic of a resource was missing, and was created again without
 	// its records.
 	ReasonTopicRecreated = "TopicRecreated"

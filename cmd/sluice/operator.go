@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/klog/v2"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -19,6 +20,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/certs"
 	"github.com/sluice-kafka/sluice/controllers"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/operator/logging"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
@@ -146,7 +148,7 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 		// The string c.ReplicasEngine names the component that changes the replication factors of the cluster's topics. The
 		// webhooks' field of the same name is a bool, which says whether the cluster has such a component.
 		externalClusters = append(externalClusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces,
-			ReplicasEngine: c.ReplicasEngine != "", Alterable: alterableConfigs})
+			ReplicasEngine: c.ReplicasEngine != "", Alterable: alterableConfigs, Kafkas: opts.KafkasBehind(c)})
 	}
 	defaultAlterableConfigs, err := topicplan.ParseAlterable(opts.Topics.AlterableConfig)
 	if err != nil {
@@ -155,6 +157,7 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, certSource *certs.Sour
 	if err := webhooks.Add(mgr, webhooks.Options{
 		StrictConfig: opts.Webhooks.StrictConfig, AllowPrivilegedPods: opts.Clusters.AllowPrivilegedPods, ClusterCertificates: opts.Clusters.Certificates,
 		Alterable: defaultAlterableConfigs, Clusters: externalClusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Policies,
+		DeletionHoldLease: types.NamespacedName{Namespace: opts.Namespace, Name: deletionhold.LeaseName},
 		// The chart grants access to PVCs only with the cluster controller. Each refused request would appear in the audit log.
 		PVCsUnreadable: !slices.Contains(opts.Controllers, options.ControllerCluster),
 	}); err != nil {

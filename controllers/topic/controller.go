@@ -17,7 +17,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
 type key = types.NamespacedName
@@ -32,6 +34,8 @@ type Controller struct {
 	kafkaWatcher    *kafkaWatcher
 	connections     *connection.Pool
 	reconcileConfig *reconcile.Config
+	// externalClusters tells which Kafka resources the clusters in Options.Clusters lead to.
+	externalClusters effective.ExternalClusters
 
 	// mu is held while a KafkaTopic moves from one loop to another, and while loops are added or removed.
 	mu sync.Mutex
@@ -125,10 +129,13 @@ func newController(
 			OrphanUnreachable: opts.OrphanUnreachable, OrphanAfter: opts.OrphanAfter,
 			// Namespaced means that the process has no cluster-wide permissions, so it must not try to read Namespace objects.
 			Namespaced: opts.Namespaced || opts.TopicOnly,
+			Holds:      deletionhold.New(apiReader, c, opts.DeletionHoldLease), HasPolicies: opts.HasPolicies,
 		},
 	}
 	controller.missingKafkaHandler = newMissingKafkaHandler(controller)
 	for _, cluster := range opts.Clusters {
+		controller.externalClusters = append(controller.externalClusters,
+			effective.ExternalCluster{Name: cluster.Name, Namespaces: cluster.Namespaces, Kafkas: cluster.LeadsTo})
 		controller.manageCluster(cluster, nil)
 	}
 	return controller, nil

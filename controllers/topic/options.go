@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
@@ -59,6 +60,10 @@ type Options struct {
 	// Namespaced is set if the operator is restricted to certain namespaces. It then has no cluster-wide permissions, so the
 	// controller does not read Namespace objects.
 	Namespaced bool
+	// DeletionHoldLease is the Lease in which admission records the refused deletions of Kafkas, if it has a name.
+	DeletionHoldLease types.NamespacedName
+	// HasPolicies is set if admission enforces topic policies, which can forbid what a status advises.
+	HasPolicies bool
 	// Metrics receives the controller's metrics. If it is nil, no metrics are recorded.
 	Metrics *metrics.Topic
 	// Debug serves /debug/resync on the metrics server.

@@ -100,6 +100,7 @@ func (c *Controller) manageCluster(cluster connection.Cluster, blocker *connecti
 			l.reconciler.Release(t)
 		}
 	}
+	c.shareExistingProtections(l)
 	c.startLoopIfLeader(l)
 	return l
 }

@@ -44,6 +44,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	defer c.mu.Unlock()
 	k, targetLoop, removingFinalizer := client.ObjectKeyFromObject(t), c.loopOf(t), false
 	for _, l := range c.loops {
+		c.shareProtection(t, l, targetLoop)
 		switch {
 		case l == targetLoop || !l.index.Has(k):
 		case targetLoop == nil:
@@ -91,6 +92,7 @@ func (c *Controller) onTopicDeleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	delete(c.unassigned, k)
 	c.missingKafkaHandler.forget(k)
 	for _, l := range c.loops {
+		l.reconciler.ForgetProtector(k)
 		if l == targetLoop && !c.opts.UseFinalizers {
 			l.reconciler.Delete(t, unconfirmed)
 		} else {

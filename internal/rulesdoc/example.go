@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,8 @@ import (
 //	before            the object before the update
 //	refused           the object that the rule refuses
 //	refused deletion  the object that the rule refuses to delete
+//	refused deletion after that of the Kafka
+//	                  the KafkaTopic that the rule refuses to delete after the deletion of its Kafka was refused
 //	warned            the object that the rule warns about
 //	refused without cert-manager
 //	                  the object that the rule refuses if cert-manager is not installed
@@ -46,6 +49,8 @@ type example struct {
 	isRefused, isDeletion bool
 	// noCertManager is true if the example assumes that cert-manager is not installed.
 	noCertManager bool
+	// isHeld is true if the example assumes that the deletion of the Kafka has just been refused.
+	isHeld bool
 	// isCommonMistake is true if the example is for the page "Common mistakes" rather than for a rule. Such an example has no
 	// fixed object.
 	isCommonMistake bool
@@ -62,9 +67,10 @@ func parseExample(d rule.Description) (example, error) {
 			appendDocument(&e.existingYAML, text)
 		case "# before":
 			e.beforeYAML = text
-		case "# refused", "# refused deletion", "# refused without cert-manager", "# warned":
+		case "# refused", "# refused deletion", "# refused deletion after that of the Kafka", "# refused without cert-manager", "# warned":
 			appendDocument(&e.faultyYAML, text)
-			e.isRefused, e.isDeletion = comment != "# warned", comment == "# refused deletion"
+			e.isRefused, e.isDeletion = comment != "# warned", strings.HasPrefix(comment, "# refused deletion")
+			e.isHeld = comment == "# refused deletion after that of the Kafka"
 			if e.isDeletion {
 				e.deletedKind = d.Kinds[0]
 			}
@@ -211,6 +217,11 @@ func (e example) validateDeletion(object string) ([]validate.Message, error) {
 		}
 		if kind == e.deletedKind {
 			deleted = stored
+		}
+	}
+	if e.isHeld {
+		related.DeletionHold = &rule.DeletionHold{
+			Kafka: &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "my-cluster"}}, Until: time.Time{}.Add(14*time.Hour + 10*time.Minute),
 		}
 	}
 	var messages []validate.Message

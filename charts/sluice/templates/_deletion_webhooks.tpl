@@ -16,18 +16,21 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
     expression: >-
       oldObject != null && {{ $protected }} && {{ $managed }}
   failurePolicy: Fail
-# Another resource may protect the same topic.
+# Another resource may protect the same topic, or the deletion of the Kafka may just have been refused.
+# The deletion of a protected resource that is unmanaged gets a warning.
 - name: unprotected.kafkatopics
   resource: kafkatopics
   group: kafka.strimzi.io
   condition:
     name: is-not-protected
     expression: >-
-      oldObject != null && !({{ $protected }}) && {{ $managed }}
+      oldObject != null && ({{ $protected }}) != ({{ $managed }})
   failurePolicy: Ignore
   timeoutSeconds: 3
+# Sluice records a refusal in a Lease, so that the Kafka's topics are not deleted either.
 - resource: kafkas
   group: kafka.strimzi.io
+  sideEffects: NoneOnDryRun
   condition:
     name: is-protected
     expression: >-
@@ -37,6 +40,7 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
 - name: unprotected.kafkas
   resource: kafkas
   group: kafka.strimzi.io
+  sideEffects: NoneOnDryRun
   condition:
     name: is-not-protected
     expression: >-

@@ -291,6 +291,11 @@ that only runs clusters.
     verbs: [get]
   {{- end }}
   {{- if .Values.webhook.enabled }}
+  # The Lease with the times at which the deletion of a Kafka was refused.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [sluice-refused-deletions]
+    verbs: [get, update]
   # The Secret with the serving certificate.
   - apiGroups: [""]
     resources: [secrets]

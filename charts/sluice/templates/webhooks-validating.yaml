@@ -82,7 +82,7 @@ webhooks:
       {{- end }}
     failurePolicy: {{ .failurePolicy }}
     matchPolicy: Equivalent
-    sideEffects: None
+    sideEffects: {{ .sideEffects | default "None" }}
     timeoutSeconds: {{ .timeoutSeconds | default 5 }}
   {{- end }}
   # `kubectl scale` and autoscalers send a Scale, which does not have the labels of the pool.

@@ -28,6 +28,8 @@ type Cluster struct {
 	Unlabelled bool
 	// Kafka is the resource that describes the cluster; nil if there is none.
 	Kafka *types.NamespacedName
+	// LeadsTo is set for an external cluster, and has the Kafka resources that the cluster leads to if they exist.
+	LeadsTo []types.NamespacedName
 	// UID is the UID of the Kafka resource.
 	UID types.UID
 	// ListenerNamed is set if the Kafka resource names a listener in the annotation sluice.dev/topics-listener. Only such a
@@ -76,6 +78,14 @@ func (c Cluster) ID() string {
 		return c.Kafka.String()
 	}
 	return c.Name
+}
+
+// Kafkas returns the Kafka resources that may describe the cluster: Kafka, or else LeadsTo.
+func (c Cluster) Kafkas() []types.NamespacedName {
+	if c.Kafka != nil {
+		return []types.NamespacedName{*c.Kafka}
+	}
+	return c.LeadsTo
 }
 
 // Check returns an error if the cluster lacks a name, a namespace or a bootstrap server.

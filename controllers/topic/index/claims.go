@@ -15,6 +15,8 @@ type nameClaims struct {
 	claimants []*entry
 	// manager is the zero value unless a resource is known to manage the topic.
 	manager Manager
+	// outsideProtectors are the entries of Index.outsideProtectors with this topic name.
+	outsideProtectors []*apiv1.KafkaTopic
 }
 
 // getOrCreateClaims returns the record of the claims to a topic name, and creates an empty record if there is none.
@@ -28,7 +30,7 @@ func (x *Index) getOrCreateClaims(name string) *nameClaims {
 }
 
 func (x *Index) dropIfUnused(name string, c *nameClaims) {
-	if len(c.claimants) == 0 && c.manager == (Manager{}) {
+	if len(c.claimants) == 0 && len(c.outsideProtectors) == 0 && c.manager == (Manager{}) {
 		x.claims.delete(name)
 	}
 }
@@ -76,6 +78,9 @@ func (c *nameClaims) protectingResource(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
 			if e.topic != t && !e.leftCluster && e.topic.Protected() {
 				return e.topic
 			}
+		}
+		if len(c.outsideProtectors) > 0 {
+			return c.outsideProtectors[0]
 		}
 	}
 	return nil

@@ -31,6 +31,8 @@ type Index struct {
 	// deleted holds, by key and oldest first, the resources that no longer exist and
 	// whose topics still have to be deleted.
 	deleted map[key][]deletedResource
+	// outsideProtectors has the protected KafkaTopics that reach this cluster by another route. See PutProtector.
+	outsideProtectors map[key]*apiv1.KafkaTopic
 	// countByState counts the resources by state, such as ready or paused, so that a metrics scrape does not iterate over all of
 	// them.
 	countByState map[topicplan.State]int
@@ -54,11 +56,12 @@ type entry struct {
 // New returns an empty index.
 func New() *Index {
 	return &Index{
-		entries:          newSortedMap[key, entry](CompareKeys),
-		claims:           newSortedMap[string, nameClaims](strings.Compare),
-		fromOtherCluster: map[key]types.UID{},
-		deleted:          map[key][]deletedResource{},
-		countByState:     map[topicplan.State]int{},
+		entries:           newSortedMap[key, entry](CompareKeys),
+		claims:            newSortedMap[string, nameClaims](strings.Compare),
+		fromOtherCluster:  map[key]types.UID{},
+		deleted:           map[key][]deletedResource{},
+		outsideProtectors: map[key]*apiv1.KafkaTopic{},
+		countByState:      map[topicplan.State]int{},
 	}
 }
 

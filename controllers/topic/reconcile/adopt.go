@@ -34,6 +34,8 @@ type adoption struct {
 	done bool
 	// annotationRefused is set if admission rejected the annotation that lists these configs.
 	annotationRefused bool
+	// byHelmWithRecords reports that Helm created the resource, and that the topic may have had records before.
+	byHelmWithRecords bool
 }
 
 // decideManagers decides whether each resource already manages its existing topic. If not, the resource will try to adopt the
@@ -146,6 +148,25 @@ func (r *reconciliation) validateConfigChanges(ctx context.Context, items []*wor
 		}
 	}
 	return refusals
+}
+
+// findRecordsBeforeHelmTakeovers asks Kafka whether the topics that resources of Helm are about to adopt ever had records. A
+// topic for which that stays unknown counts as having records.
+func (r *reconciliation) findRecordsBeforeHelmTakeovers(ctx context.Context) {
+	items := r.selectOrRequeue(func(w *workItem) bool { return w.isAboutToAdopt() && topicplan.CreatedByHelm(w.topic) })
+	if len(items) == 0 {
+		return
+	}
+	partitions := make(map[string]int32, len(items))
+	for _, w := range items {
+		partitions[w.name] = w.observed.Partitions
+	}
+	answers, err := r.kafka.Written(ctx, partitions)
+	r.heartbeat.Beat()
+	for _, w := range items {
+		hadRecords, known := answers[w.name].Get()
+		w.adoption.byHelmWithRecords = hadRecords || !known || err != nil
+	}
 }
 
 // adopt makes resources manage existing topics. A single patch adds the finalizer and the annotation that lists the configs to

@@ -108,14 +108,20 @@ func (r *reconciliation) keepTopicOfUncertainOwnership(ctx context.Context, w *w
 		"The topic %s is kept, because this resource is not known to manage it (%s). If nobody needs it, delete it with Kafka's own tools", w.name, why)
 }
 
-// releaseWithoutDeleting marks a resource for the removal of its finalizer, without deleting its topic. If the topic is kept
-// because it is protected or internal to Kafka, an Event says so, because the user may expect it to be deleted.
+// releaseWithoutDeleting marks a resource for the removal of its finalizer, without deleting its topic. If the user may
+// expect the topic to be deleted, an Event says why it is kept.
 func (r *reconciliation) releaseWithoutDeleting(ctx context.Context, w *workItem) {
 	w.canRemoveFinalizer = true
 	if !w.decision.ReportTopicKept {
 		return
 	}
 	r.log(ctx, w, "Keeping the topic of a deleted resource", "reason", w.decision.Reason)
+	if w.decision.OlderThanRelease {
+		r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, "TopicKept", "Reconcile",
+			"The topic %s is kept, because it had records when a Helm release took it over less than a day ago. To delete it, create the resource "+
+				"again with the annotation %s: %s, wait until it is ready, and delete it", w.name, apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete)
+		return
+	}
 	why := "internal to Kafka"
 	if by := w.protectedBy; by != nil {
 		why = fmt.Sprintf("protected by KafkaTopic %s/%s", by.Namespace, by.Name)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -62,11 +63,19 @@ func (r *reconciliation) checkWriteForRecordLoss(ctx context.Context, w *workIte
 	}
 	if w.protectedBy == nil {
 		write.losses = loss.ChangesCausedBy(w.name, currentValues, ops, defaults)
-	} else {
-		write.ops, heldBack = loss.HoldBack(w.name, currentValues, write.ops, defaults)
+		return write, nil
 	}
+	if slices.ContainsFunc(ops, func(op topicplan.ConfigOp) bool { return op.Delete }) && r.whyDefaultsMayChange(ctx) != "" {
+		// The topic would follow the brokers to their next defaults, which count as one more group of brokers, with unknown values.
+		defaults = append(slices.Clone(defaults), effective.DefaultWithoutBrokerConfigs)
+		w.requeue.delay = pendingDefaultsInterval
+	}
+	write.ops, heldBack = loss.HoldBack(w.name, currentValues, write.ops, defaults)
 	return write, heldBack
 }
+
+// pendingDefaultsInterval is how often a change that waits for the Kafka to become ready is tried again.
+const pendingDefaultsInterval = 10 * time.Second
 
 // cleanupConfigs returns the topic's current values of the configs that decide which records Kafka deletes, including the changes
 // that this batch has already made. Own marks a value that is set on the topic instead of being inherited.
@@ -141,6 +150,10 @@ func (r *reconciliation) reportHeldBack(w *workItem, reason string, heldBack []l
 	if protectedBy := w.protectedBy; protectedBy != nil && protectedBy.UID != w.topic.UID {
 		protector = fmt.Sprintf(" from KafkaTopic %s/%s", protectedBy.Namespace, protectedBy.Name)
 	}
+	policyAdvice := ""
+	if r.config.HasPolicies {
+		policyAdvice = `. If a topic policy forbids your choice, first have the topic added to the policy's "except" list`
+	}
 	changes := map[string]loss.Change{}
 	for _, c := range slices.Backward(heldBack) {
 		changes[c.Config] = c
@@ -153,9 +166,12 @@ func (r *reconciliation) reportHeldBack(w *workItem, reason string, heldBack []l
 		if !c.To.Known && c.To.Source == effective.Inherited && r.defaultsErr != nil {
 			defaultsError = fmt.Sprintf(" The default could not be read (%s).", observed.Reason(r.defaultsErr))
 		}
+		if c.To.Source == effective.Inherited && r.pendingKafka != nil && *r.pendingKafka != "" {
+			defaultsError += fmt.Sprintf(" The default may still change, because %s, so Sluice checks again.", *r.pendingKafka)
+		}
 		w.faults.config = append(w.faults.config, topicplan.Problem{Reason: reason, Message: fmt.Sprintf(
 			"spec.config[%s]: the topic is protected, so this change is held back: the value in Kafka %s, and %s.%s To keep the records, %s. "+
-				"To delete them, remove the annotation %s%s, or change the config in Kafka",
-			config, c.Transition(), c.Consequence(), defaultsError, howToKeep, apiv1.AnnotationDeletionPolicy, protector)})
+				"To delete them, remove the annotation %s%s, or change the config in Kafka%s",
+			config, c.Transition(), c.Consequence(), defaultsError, howToKeep, apiv1.AnnotationDeletionPolicy, protector, policyAdvice)})
 	}
 }

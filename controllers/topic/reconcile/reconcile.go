@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -36,11 +37,15 @@ type Config struct {
 	Clock    clock.Clock
 	// Schema knows which optional status fields the installed KafkaTopic CRD has.
 	Schema *StatusSchema
+	// Holds has the refused deletions of Kafkas. It is nil if admission is disabled.
+	Holds *deletionhold.Store
 
 	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
 	// Alterable is the set of topic configs that the operator may change.
 	Alterable topicplan.Alterable
+	// HasPolicies is set if admission enforces topic policies.
+	HasPolicies bool
 	// UseFinalizers keeps a resource until its topic is deleted.
 	UseFinalizers bool
 	// TopicOnly is set for the standalone topic operator, which may read and write only KafkaTopics.
@@ -104,6 +109,7 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		// name.
 		state.confirmDeletions,
 		state.orphanIfKafkaGone,
+		state.keepHeldTopics,
 		state.keepTopicsOfUncertainOwnership,
 		state.deleteTopics,
 		state.orphanIfKafkaUnreachable,
@@ -124,6 +130,7 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		// An existing topic is adopted only if Kafka would accept the planned changes. It is changed only after the resource's
 		// status names it.
 		state.validateAdoptions,
+		state.findRecordsBeforeHelmTakeovers,
 		state.adopt,
 		state.writeAdoptionStatuses,
 		// Irreversible changes come last.
@@ -224,7 +231,7 @@ func (r *reconciliation) planChanges(ctx context.Context) {
 			continue
 		}
 		w.recentWrites.Writes = w.plan.EarlierWrites
-		if w.protectedBy != nil && r.cluster.Kafka != nil {
+		if w.protectedBy != nil && r.mayHaveKafkaResource(ctx) {
 			// The topic is protected (sluice.dev/deletion-policy: protect). Once the KafkaTopic is ready, the admission webhook
 			// assumes that the retention configs in the spec are set on the topic itself, and lets a user lower the cluster's
 			// defaults. So the KafkaTopic must not become ready while the topic only inherits these values.

@@ -49,6 +49,19 @@ func (r *Reconciler) Forget(k types.NamespacedName) {
 	r.queue.Add(batch.PriorityChange, r.index.Remove(k)...)
 }
 
+// ObserveProtector handles a protected resource that names a topic of this Kafka cluster, but that this Reconciler does not
+// reconcile.
+func (r *Reconciler) ObserveProtector(t *apiv1.KafkaTopic) {
+	r.queue.Add(batch.PriorityChange, r.index.PutProtector(t)...)
+}
+
+// ForgetProtector undoes ObserveProtector, and queues the resources whose changes may have been held back.
+func (r *Reconciler) ForgetProtector(k types.NamespacedName) {
+	if rivals := r.index.RemoveProtector(k); len(rivals) > 0 {
+		r.queue.Add(batch.PriorityChange, rivals...)
+	}
+}
+
 // Delete handles a resource that no longer exists. It queues the deletion of its topic, unless the resource had Sluice's
 // finalizer, in which case the topic has already been dealt with. unconfirmed is true if the watch missed the delete event, so
 // that t may be outdated.

@@ -88,7 +88,10 @@ func (r *reconciliation) statusInput(w *workItem) topicplan.StatusInput {
 	input := topicplan.StatusInput{
 		Known: true, Partitions: int64(w.observed.Partitions),
 		PersistentWarnings: topicplan.UpdatedPersistentWarnings(w.topic, w.desired, w.observed,
-			topicplan.TopicOwnership{FromOtherCluster: w.fromOtherCluster, Managed: w.managesTopic, Recreated: w.recreatedWarning}, r.now),
+			topicplan.TopicOwnership{
+				FromOtherCluster: w.fromOtherCluster, Managed: w.managesTopic, Recreated: w.recreatedWarning,
+				TakenOverByRelease: w.adoption.done && w.adoption.byHelmWithRecords,
+			}, r.now),
 	}
 	if w.managesTopic {
 		input.Name, input.ID, input.Change = w.name, w.observed.ID, w.replicasPlan.Next

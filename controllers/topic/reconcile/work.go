@@ -54,7 +54,10 @@ type reconciliation struct {
 	// write may delete records.
 	inheritedDefaults effective.DefaultsByBrokerGroup
 	defaultsErr       error
-	result            Result
+	// cachedKafkas and pendingKafka are read on demand, at most once per batch.
+	cachedKafkas *kafkaResources
+	pendingKafka *string
+	result       Result
 }
 
 // workItem holds the state of one resource in a batch, with its observed state and the planned changes.
@@ -156,6 +159,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 		factorRefusals: r.factorRefusals,
 	}
 	for s := range subjects {
+		s.Now = state.now
 		w := workPool.Get().(*workItem)
 		*w = workItem{
 			buffers: w.buffers,

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -20,9 +21,13 @@ const ruleTopicRemoved = "topic-removed"
 // resource. The result is a refusal if the admission webhook would refuse that deletion, a warning if it would delete the topic
 // in Kafka, and empty if the topic is safe.
 func (r *removalChecker) checkTopic(removed removal, t *apiv1.KafkaTopic, s *objectSet, req Request) []rule.Finding {
-	// With strimzi.io/managed: "false" in lowercase, both Sluice and Strimzi leave the topic alone.
+	// With strimzi.io/managed: "false" in lowercase, both Sluice and Strimzi leave the topic alone. It may lose its protection, though.
 	if !effective.IsManageableByAnyOperator(t) {
-		return nil
+		warnings := validation.ValidateDeletion(t, removed.findRelated(t, s, req)).Warnings
+		for i := range warnings {
+			warnings[i].Message = "the manifest " + removed.describe() + ", and " + warnings[i].Message
+		}
+		return warnings
 	}
 	related := removed.findRelated(t, s, req)
 	if refusals := removed.deletionRefusals(related); len(refusals) > 0 {

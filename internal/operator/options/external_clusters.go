@@ -10,10 +10,12 @@ import (
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -190,4 +192,11 @@ func isHostPort(s string) bool {
 	host, port, err := net.SplitHostPort(s)
 	n, numErr := strconv.ParseUint(port, 10, 16)
 	return err == nil && host != "" && numErr == nil && n > 0
+}
+
+// KafkasBehind returns the Kafka resources in the watched namespaces that an entry leads to, if they exist. It is never nil.
+func (o Operator) KafkasBehind(c ExternalCluster) []types.NamespacedName {
+	return slices.DeleteFunc(effective.KafkasBehind(c.Name, c.Namespaces, c.BootstrapServers, o.Namespace), func(k types.NamespacedName) bool {
+		return o.Namespaced() && !slices.Contains(o.WatchNamespaces, k.Namespace)
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -42,6 +43,13 @@ func DefaultsFromKafkaSpec(kafka *apiv1.Kafka) Values {
 		text, err := configdef.RenderValue(raw.Raw)
 		return text, err == nil
 	})
+}
+
+// DefaultsMayBePending reports whether the brokers may have other defaults than the spec of a stored Kafka, because a default
+// reaches them only with a rolling restart. It is false for nil, and for a manifest, which has no generation.
+func DefaultsMayBePending(kafka *apiv1.Kafka) bool {
+	return kafka != nil && kafka.Generation > 0 &&
+		(kafka.Status.ObservedGeneration != kafka.Generation || !conditions.Ready(kafka.Status.Conditions))
 }
 
 // DefaultCount returns the default number of partitions or replicas of a new topic. brokerConfig is either num.partitions or

@@ -77,8 +77,9 @@ func WatchedNamespace(kafka *apiv1.Kafka) string {
 	return cmp.Or(spec.WatchedNamespace, kafka.Namespace)
 }
 
-// IsTopicOf reports whether a KafkaTopic belongs to a Kafka: its label strimzi.io/cluster names the Kafka, and it is in the
-// Kafka's namespace or in the namespace that Strimzi's Topic Operator watches.
+// IsTopicOf reports whether a KafkaTopic is beside a Kafka: its label strimzi.io/cluster names the Kafka, and it is in the
+// Kafka's namespace or in the namespace that Strimzi's Topic Operator watches. Guards use ExternalClusters.IsTopicOf, which also
+// knows the KafkaTopics that reach the Kafka from elsewhere.
 func IsTopicOf(t *apiv1.KafkaTopic, kafka *apiv1.Kafka) bool {
 	return t.Labels[apiv1.LabelCluster] == kafka.Name && (t.Namespace == kafka.Namespace || t.Namespace == WatchedNamespace(kafka))
 }

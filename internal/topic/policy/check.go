@@ -272,9 +272,13 @@ func (c *checker) checkProtection() {
 	// Protection also requires the resource to be managed. An unmanaged resource can be deleted despite its protection, and a
 	// new resource could then adopt the topic with any retention.
 	if !c.topic.Managed() {
+		fix := "remove this annotation"
+		if c.Old != nil {
+			fix += `; to rename the resource or to delete it without its topic, first have the topic added to the policy's "except" list`
+		}
 		c.add(Violation{
 			Aspect: Protection, Key: apiv1.AnnotationManaged, Value: c.topic.Annotations[apiv1.AnnotationManaged],
-			breach: protectionBreach, Suggestion: "true", problem: "an unmanaged resource can be deleted", fix: "remove this annotation",
+			breach: protectionBreach, Suggestion: "true", problem: "an unmanaged resource can be deleted", fix: fix,
 		})
 	}
 }

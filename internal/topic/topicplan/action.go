@@ -2,6 +2,7 @@ package topicplan
 
 import (
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -72,6 +73,8 @@ type ActionInput struct {
 	// ProtectedBy is the resource whose annotation sluice.dev/deletion-policy: protect guards the topic, or nil. It is Topic
 	// itself if Topic has the annotation. Otherwise it can be any resource that names the same topic, even an unmanaged one.
 	ProtectedBy *apiv1.KafkaTopic
+	// Now stands in for the time of the deletion if the resource has no deletionTimestamp.
+	Now time.Time
 }
 
 // ActionPlan is what a resource needs, and why.
@@ -79,9 +82,11 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
-	// ReportTopicKept asks for an Event that tells the user that the topic was kept. It is set if Action is Release because the topic is
-	// protected or internal to Kafka, since the user may expect such a topic to be deleted.
+	// ReportTopicKept asks for an Event that tells the user that the topic was kept. It is set if Action is Release although the
+	// user may expect the topic to be deleted: the topic is protected, internal to Kafka, or OlderThanRelease.
 	ReportTopicKept bool
+	// OlderThanRelease reports that the topic is kept because a Helm release has only just taken it over.
+	OlderThanRelease bool
 	// Successor is the resource that takes over the topic after a Release, if there is one.
 	Successor types.NamespacedName
 	// Problem is set if Action is Refuse.

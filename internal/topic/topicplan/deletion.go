@@ -45,6 +45,8 @@ func actionForDeletedResource(in ActionInput) ActionPlan {
 		return ActionPlan{Action: Release, Successor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
 	case in.ProtectedBy != nil:
 		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(in.ProtectedBy)), ReportTopicKept: true}
+	case mayUndoHelmRelease(in):
+		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is older than its Helm release", ReportTopicKept: true, OlderThanRelease: true}
 	default:
 		return ActionPlan{Action: Delete, Reason: "it is deleted"}
 	}
@@ -62,6 +64,12 @@ func OutlivesResource(t *apiv1.KafkaTopic) bool {
 func policyKeepsTopic(t *apiv1.KafkaTopic) bool {
 	policy := strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy])
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
+}
+
+// ConfirmsDeletion reports whether a resource has sluice.dev/deletion-policy: delete. That is also the default, but writing
+// it overrides the safeguards against a deletion that looks like an accident.
+func ConfirmsDeletion(t *apiv1.KafkaTopic) bool {
+	return strings.EqualFold(strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy]), apiv1.DeletionPolicyDelete)
 }
 
 // mayHaveManagedTopic reports whether this resource may have managed the topic. If it returns false, the topic is kept. If it

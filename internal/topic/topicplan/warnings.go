@@ -39,7 +39,8 @@ func (s configScope) specConfigWarnings(specConfigs []string) []Problem {
 // PersistentWarnings returns the warnings that are carried over from a KafkaTopic's old status to its new status, even if the topic was
 // not observed:
 //   - the warnings about configs that the annotations sluice.dev/unmanaged-config and sluice.dev/kept-config preserve,
-//   - the warning that the topic was recreated, until it is recreatedWarningDays old.
+//   - the warning that the topic was recreated, until it is recreatedWarningDays old,
+//   - the warning that a Helm release has taken the topic over, for helmTakeoverPeriod.
 func PersistentWarnings(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	var notices []Problem
 	for _, c := range t.Status.Conditions {
@@ -50,6 +51,10 @@ func PersistentWarnings(t *apiv1.KafkaTopic, now time.Time) []Problem {
 		case apiv1.ReasonUnmanagedConfig, apiv1.ReasonKeptConfig:
 		case apiv1.ReasonTopicRecreated:
 			if !isRecreatedWarningRecent(c, now) {
+				continue
+			}
+		case apiv1.ReasonTakenOverByRelease:
+			if !isRecentHelmTakeover(c, now) {
 				continue
 			}
 		default:
@@ -69,16 +74,20 @@ type TopicOwnership struct {
 	Managed bool
 	// Recreated is the warning that the resource's topic was deleted and replaced by a new topic, or nil.
 	Recreated *Problem
+	// TakenOverByRelease reports that a resource of a Helm release has just taken over a topic with records.
+	TakenOverByRelease bool
 }
 
 // UpdatedPersistentWarnings returns the PersistentWarnings of a resource, updated with a new observation of its topic.
 func UpdatedPersistentWarnings(t *apiv1.KafkaTopic, desired Desired, observed *Observed, f TopicOwnership, now time.Time) []Problem {
-	var keptConfigWarnings, recreated []Problem
+	var keptConfigWarnings, recreated, takenOver []Problem
 	for _, n := range PersistentWarnings(t, now) {
 		switch {
 		case f.FromOtherCluster:
 		case n.Reason == apiv1.ReasonTopicRecreated:
 			recreated = append(recreated, n)
+		case n.Reason == apiv1.ReasonTakenOverByRelease:
+			takenOver = append(takenOver, n)
 		default:
 			keptConfigWarnings = append(keptConfigWarnings, n)
 		}
@@ -89,7 +98,10 @@ func UpdatedPersistentWarnings(t *apiv1.KafkaTopic, desired Desired, observed *O
 	if f.Recreated != nil {
 		recreated = []Problem{*f.Recreated}
 	}
-	return append(keptConfigWarnings, recreated...)
+	if f.TakenOverByRelease {
+		takenOver = []Problem{helmTakeoverWarning}
+	}
+	return slices.Concat(keptConfigWarnings, recreated, takenOver)
 }
 
 // hasWarningWithReason reports whether the status has a warning with this reason.

@@ -31,7 +31,7 @@ var topicRules = []rule.Rule[effectOnTopics]{
 	},
 	topicHandoverRule,
 	{Name: topic.ProtectedChange, Check: func(e effectOnTopics) []rule.Finding { // the rule's summary is in package topic
-		return append(checkDefaultChangeOnProtectedTopics(e.defaults), checkHandoverOfProtectedTopics(e.handover)...)
+		return append(checkDefaultChangeOnProtectedTopics(e), checkHandoverOfProtectedTopics(e.handover)...)
 	}},
 }
 
@@ -40,20 +40,24 @@ var topicRules = []rule.Rule[effectOnTopics]{
 type effectOnTopics struct {
 	defaults []defaultChange
 	handover handover
+	// old is the Kafka before the update, or else the new Kafka.
+	old              *apiv1.Kafka
+	externalClusters effective.ExternalClusters
 }
 
 func checkEffectOnTopics(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []rule.Finding {
-	return rule.Run(topicRules,
-		effectOnTopics{destructiveDefaultChanges(kafka, old, related, opts), handoverOf(kafka, old, related, opts)})
+	return rule.Run(topicRules, effectOnTopics{
+		destructiveDefaultChanges(kafka, old, related, opts), handoverOf(kafka, old, related, opts), cmp.Or(old, kafka), related.ExternalClusters,
+	})
 }
 
 // defaultChange is the change of one broker config that topics inherit as a default, such as log.retention.ms, in a direction
 // that can delete records.
 type defaultChange struct {
 	loss.Change
-	// affectedResources names the KafkaTopics that are likely to lose records. protectedResources names the protected
+	// affectedResources are the KafkaTopics that are likely to lose records. protectedResources are the protected
 	// KafkaTopics for which a loss cannot be ruled out.
-	affectedResources, protectedResources []string
+	affectedResources, protectedResources []*apiv1.KafkaTopic
 	// losses has the likely losses of all known topics, including topics without a KafkaTopic.
 	losses []loss.Change
 }
@@ -108,7 +112,7 @@ func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, op
 	}
 	// Begin with an unnamed topic that inherits all its configs, so that a change is reported even if no topic is known.
 	comparison.addTopic("", comparison.brokerDefaults[0].before, nil, false)
-	cluster := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.AlterableConfigs}
+	stored := cmp.Or(old, kafka)
 	// For a protected topic, even a possible loss is refused, but only if the old and the new Kafka manifest have different
 	// defaults. `sluice validate` can also find that the new manifest differs from the defaults that the running brokers
 	// report. That difference alone must not make the command refuse the update, because the webhook, which cannot read the
@@ -117,9 +121,9 @@ func destructiveDefaultChanges(kafka, old *apiv1.Kafka, related rule.Related, op
 	protected, hasKafkaTopic := protectedTopicNames(related.AllTopics), map[string]bool{}
 	for i := range related.AllTopics {
 		t := &related.AllTopics[i]
-		name := t.ClaimedName()
+		name, cluster := t.ClaimedName(), related.ExternalClusters.ClusterOf(t, stored, opts.AlterableConfigs)
 		if hasKafkaTopic[name] = true; manifestChangesDefaults && protected[name] {
-			comparison.addTopic(name, mergeWithLiveConfigs(confirmedTopicConfigs(t, cluster), liveConfigs[name], true), t, true)
+			comparison.addTopic(name, mergeWithLiveConfigs(confirmedTopicConfigs(t, cluster, stored), liveConfigs[name], true), t, true)
 		} else {
 			comparison.addTopic(name, mergeWithLiveConfigs(cluster.Of(t), liveConfigs[name],
 				cluster.Operator == effective.Sluice && topic.IsSpecApplied(t)), t, false)
@@ -150,19 +154,25 @@ func protectedTopicNames(topics []apiv1.KafkaTopic) map[string]bool {
 //   - The KafkaTopic has not been applied.
 //   - The value equals the inherited default, and Strimzi's Topic Operator applied the KafkaTopic. That operator does not write
 //     such a value (buildAlterConfigOps), so the topic follows a new default until the next periodic reconciliation.
-func confirmedTopicConfigs(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
+//     While an earlier update of the Kafka is being rolled out, any value may equal the default that the brokers still have.
+func confirmedTopicConfigs(t *apiv1.KafkaTopic, cluster effective.Cluster, kafka *apiv1.Kafka) effective.Values {
 	values := cluster.CurrentValues(t)
 	appliedByStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.NoKnownOperator && topicplan.HasTopicStatus(t)
 	return func(config string) effective.Value {
 		switch v, inherited := values(config), cluster.Defaults(config); {
 		case !topic.IsSpecApplied(t):
 			return effective.Value{Source: effective.Unmanaged}
-		case appliedByStrimzi && v.Source == effective.Own && v.Text == inherited.Text:
+		case appliedByStrimzi && v.Source == effective.Own && (v.Text == inherited.Text || isBeingRolledOut(kafka)):
 			return inherited
 		default:
 			return v
 		}
 	}
+}
+
+// isBeingRolledOut reports whether the operator has reconciled an earlier generation of a Kafka, but not the current one.
+func isBeingRolledOut(kafka *apiv1.Kafka) bool {
+	return kafka.Status.ObservedGeneration > 0 && kafka.Status.ObservedGeneration < kafka.Generation
 }
 
 // mergeWithLiveConfigs combines the configs from a KafkaTopic with the configs that the running Kafka reports for the topic.
@@ -212,7 +222,7 @@ func (d *defaultsComparison) addTopic(name string, values effective.Values, reso
 		}
 		change := &d.changes[i]
 		if isProtected {
-			change.protectedResources = append(change.protectedResources, resource.Name)
+			change.protectedResources = append(change.protectedResources, resource)
 		}
 		if !c.Likely {
 			continue
@@ -222,7 +232,7 @@ func (d *defaultsComparison) addTopic(name string, values effective.Values, reso
 			change.losses = append(change.losses, c)
 		}
 		if resource != nil {
-			change.affectedResources = append(change.affectedResources, resource.Name)
+			change.affectedResources = append(change.affectedResources, resource)
 		}
 	}
 }
@@ -248,24 +258,6 @@ func checkDefaultDeletesRecords(changes []defaultChange) []rule.Finding {
 		if len(c.affectedResources) > 0 {
 			f.Message += ", including " + words.Count(len(c.affectedResources), "KafkaTopic")
 		}
-		found = append(found, f)
-	}
-	return found
-}
-
-func checkDefaultChangeOnProtectedTopics(changes []defaultChange) []rule.Finding {
-	var found []rule.Finding
-	for _, c := range changes {
-		if len(c.protectedResources) == 0 {
-			continue
-		}
-		f := c.finding()
-		f.Severity, f.ShowAsForbiddenField = rule.Refuse, true
-		f.Message = fmt.Sprintf("%s, so %s in the protected %s: in a separate change, first set %s in spec.config there and wait until the resource is ready "+
-			"(Strimzi's Topic Operator applies only a value that differs from the default), or remove the annotation %s",
-			c.Transition(), c.describeConsequence(),
-			words.NounWithNames("KafkaTopic", slices.Sorted(slices.Values(c.protectedResources)), words.DefaultListLimit),
-			c.Config, apiv1.AnnotationDeletionPolicy)
 		found = append(found, f)
 	}
 	return found

@@ -12,7 +12,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // topicHandoverRule asks the user to copy the config values that the topics currently have in Kafka into spec.config.
@@ -31,9 +30,11 @@ type handover struct {
 	// toStrimzi reports that the new Kafka enables Strimzi's Topic Operator. If it is false, Sluice merely stops managing the
 	// topics, and they are at risk only if a standalone Topic Operator runs.
 	toStrimzi bool
-	// These maps have the names of the KafkaTopics that may lose records, grouped by the text from describeHandoverRisk. A
+	// namespace is that of the Kafka.
+	namespace string
+	// These maps have the KafkaTopics that may lose records, grouped by the text from describeHandoverRisk. A
 	// topic is protected if it has sluice.dev/deletion-policy: protect.
-	protectedByRisk, unprotectedByRisk map[string][]string
+	protectedByRisk, unprotectedByRisk map[string][]*apiv1.KafkaTopic
 }
 
 // handsTopicsOver reports whether an update hands the topics to Strimzi, or takes them from Sluice. old may be nil.
@@ -47,18 +48,18 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 	if !handsTopicsOver(kafka, old) {
 		return handover{}
 	}
-	h := handover{toStrimzi: effective.AssumedOperator(kafka) == effective.Strimzi, protectedByRisk: map[string][]string{},
-		unprotectedByRisk: map[string][]string{}}
+	h := handover{namespace: kafka.Namespace, toStrimzi: effective.AssumedOperator(kafka) == effective.Strimzi, protectedByRisk: map[string][]*apiv1.KafkaTopic{},
+		unprotectedByRisk: map[string][]*apiv1.KafkaTopic{}}
 	cluster := effective.Cluster{Defaults: effective.DefaultsFromKafkaSpec(kafka), Operator: effective.Sluice, Alterable: opts.AlterableConfigs}
 	protected := protectedTopicNames(related.AllTopics)
 	for i := range related.AllTopics {
 		t := &related.AllTopics[i]
 		switch risk := describeHandoverRisk(t, cluster, protected[t.ClaimedName()]); {
-		case risk == "":
+		case risk == "", !effective.IsTopicOf(t, kafka): // Strimzi does not see the KafkaTopics in the namespaces of teams
 		case protected[t.ClaimedName()]:
-			h.protectedByRisk[risk] = append(h.protectedByRisk[risk], t.Name)
+			h.protectedByRisk[risk] = append(h.protectedByRisk[risk], t)
 		default:
-			h.unprotectedByRisk[risk] = append(h.unprotectedByRisk[risk], t.Name)
+			h.unprotectedByRisk[risk] = append(h.unprotectedByRisk[risk], t)
 		}
 	}
 	return h
@@ -117,14 +118,14 @@ func checkHandoverOfProtectedTopics(h handover) []rule.Finding {
 	return found
 }
 
-func (h handover) findings(namesByRisk map[string][]string, noun string) (found []rule.Finding) {
+func (h handover) findings(topicsByRisk map[string][]*apiv1.KafkaTopic, noun string) (found []rule.Finding) {
 	path, messageStart := field.NewPath("spec", "entityOperator", "topicOperator"), "Strimzi's Topic Operator would "
 	if !h.toStrimzi {
 		path, messageStart = field.NewPath("metadata", "annotations"),
 			"Sluice stops managing the topics, and Strimzi's Topic Operator would "
 	}
-	for _, risk := range slices.Sorted(maps.Keys(namesByRisk)) {
-		names := "the " + words.NounWithNames(noun, slices.Sorted(slices.Values(namesByRisk[risk])), words.DefaultListLimit)
+	for _, risk := range slices.Sorted(maps.Keys(topicsByRisk)) {
+		names := rule.NameTopics(noun, h.namespace, topicsByRisk[risk])
 		found = append(found, rule.Finding{Path: path, Message: "records can be lost: " + messageStart + fmt.Sprintf(risk, names)})
 	}
 	return found

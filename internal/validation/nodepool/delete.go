@@ -122,9 +122,9 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: field.NewPath("metadata", "name"),
-		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of the protected %s may be lost: to move the replicas, "+
+		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of %s may be lost: to move the replicas, "+
 			"remove the annotation %s from the Kafka, and then %s; to give up the records, first remove the annotation %s "+
-			"from each protected topic", replicasAtRisk, words.NounWithNames("KafkaTopic", topics, words.DefaultListLimit),
+			"from each protected topic", replicasAtRisk, rule.NameTopics("protected KafkaTopic", in.pool.Namespace, topics),
 			apiv1.AnnotationSkipScaleDownCheck, howToEmpty, apiv1.AnnotationDeletionPolicy),
 	}}
 }

@@ -7,6 +7,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -30,6 +31,12 @@ func (in input) removedVolumes() (removed []volume, keptCount int) {
 		}
 	}
 	return removed, keptCount
+}
+
+// RemovesVolumes reports whether an update removes JBOD volumes, for which the rules need the PVCs of a protected Kafka.
+func RemovesVolumes(pool, old *apiv1.KafkaNodePool) bool {
+	removed, _ := input{pool: pool, old: old}.removedVolumes()
+	return len(removed) > 0
 }
 
 // whyVolumeContentsUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are
@@ -89,8 +96,9 @@ func checkVolumesReplaced(in input) []rule.Finding {
 
 var volumeHoldsReplicas = rule.Rule[input]{
 	Name: "pool-volume-holds-replicas",
-	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, the rule only warns. In a " +
-		"Strimzi cluster, it also warns about an empty volume, which can get new replicas until its broker has restarted.",
+	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, the rule only warns, " +
+		"unless the Kafka is protected. Then each PVC of the volume needs `sluice.dev/deletion-policy: delete`, or, where Sluice may not read PVCs, " +
+		"the protection must be lifted. In a Strimzi cluster, the rule also warns about an empty volume, which can get new replicas until its broker has restarted.",
 	Needs:                 rule.NeedsOldObject,
 	AlwaysEnforcedBecause: "the replicas would be lost",
 	Check:                 checkVolumeHoldsReplicas,
@@ -106,11 +114,18 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, v := range removed {
 		f := rule.Finding{Path: storagePath().Child("volumes"), DedupKey: v.key, Value: "without " + v.key}
-		switch content := contents[v.id]; {
+		switch content, howToRelease := contents[v.id], protection.HowToReleaseVolume(in.old, v.id, in.related); {
 		case content.replicas > 0:
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
 				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.DefaultListLimit), in.describeHowToEmptyVolume())
+		case whyUnknown != "" && howToRelease != "" && in.related.OutsideOfAdmission:
+			f.Message = fmt.Sprintf("data on volume %d would be lost, and the Kafka is protected: admission refuses this change unless Sluice sees "+
+				"that the volume is empty, or its PVCs have the annotation %s: %s", v.id, apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete)
+		case whyUnknown != "" && howToRelease != "":
+			f.Severity = rule.Refuse
+			f.Message = fmt.Sprintf("the Kafka is protected, and it is not known whether volume %d has data, because %s: put the volume back; "+
+				"if you have emptied it, %s", v.id, whyUnknown, howToRelease)
 		case in.related.SluiceClusterFacts == nil && in.hasControllerMetadata(v): // Sluice is not known to run the cluster
 			f.Message = fmt.Sprintf("volume %d has the controllers' metadata log, which would be lost, as would any replicas: "+
 				"put it back, unless it has no replicas and each controller can fetch the log from a healthy quorum of others", v.id)

@@ -38,7 +38,7 @@ type update struct{ kafka, old *apiv1.Kafka }
 var updateRules = []rule.Rule[update]{{
 	Name: "kafka-protection-lifted",
 	Summary: "An update removes `sluice.dev/deletion-policy: protect` from a Kafka and also changes its `spec`, as happens when a manifest " +
-		"without the annotation replaces the stored Kafka. Lift the protection in a change of its own.",
+		"without the annotation replaces the stored Kafka. Lift the protection in a change of its own, which causes only a warning.",
 	Needs:                 rule.NeedsOldObject,
 	AlwaysEnforcedBecause: "the cluster would lose its protection unnoticed",
 	Check:                 checkProtectionLifted,
@@ -50,8 +50,12 @@ func CheckUpdate(kafka, old *apiv1.Kafka) []rule.Finding {
 }
 
 func checkProtectionLifted(u update) []rule.Finding {
-	if !Protected(u.old) || Protected(u.kafka) || u.kafka.DeletionTimestamp != nil || sameSpec(u.kafka, u.old) {
+	if !Protected(u.old) || Protected(u.kafka) || u.kafka.DeletionTimestamp != nil {
 		return nil
+	}
+	if sameSpec(u.kafka, u.old) {
+		return []rule.Finding{{Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), Message: "this change lifts the protection, so the " +
+			"cluster and its disks can be deleted: if that is not intended, set the annotation to " + apiv1.DeletionPolicyProtect + " again"}}
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
@@ -14,8 +15,9 @@ import (
 )
 
 var namespaceDeletion = rule.Rule[deletion[metav1.Object]]{
-	Name:                  "namespace-protected-deletion",
-	Summary:               "A namespace cannot be deleted while it contains a Kafka with `sluice.dev/deletion-policy: protect`.",
+	Name: "namespace-protected-deletion",
+	Summary: "A namespace cannot be deleted while it contains a Kafka with `sluice.dev/deletion-policy: protect`. If it contains only protected " +
+		"topics, or a Kafka that has some, the rule warns.",
 	Needs:                 rule.NeedsDeleteRequest,
 	AlwaysEnforcedBecause: cannotBeUndone,
 	Check:                 checkNamespaceDeletion,
@@ -23,11 +25,35 @@ var namespaceDeletion = rule.Rule[deletion[metav1.Object]]{
 
 func checkNamespaceDeletion(d deletion[metav1.Object]) []rule.Finding {
 	kafkas := namespacedNames(d.related.Kafkas, func(k *apiv1.Kafka) bool { return k.Namespace == d.object.GetName() && Protected(k) })
-	if len(kafkas) == 0 {
-		return nil
+	topicsAtRisk := describeTopicsAtRiskIn(d.object.GetName(), d.related)
+	switch {
+	case len(kafkas) > 0:
+		refusal := refuseDeletion(fmt.Sprintf("the namespace contains the protected %s: to delete everything in the namespace, %s",
+			words.NounWithNames("Kafka", kafkas, words.DefaultListLimit), liftProtectionAdvice))
+		if topicsAtRisk != "" {
+			refusal[0].Message += "; " + topicsAtRisk
+		}
+		return refusal
+	case topicsAtRisk != "":
+		return []rule.Finding{{Path: field.NewPath("metadata", "name"), Message: topicsAtRisk}}
 	}
-	return refuseDeletion(fmt.Sprintf("the namespace contains the protected %s: to delete everything in the namespace, %s",
-		words.NounWithNames("Kafka", kafkas, words.DefaultListLimit), liftProtectionAdvice))
+	return nil
+}
+
+// describeTopicsAtRiskIn says what the deletion of a namespace does to protected topics, or returns "" if it affects none.
+// Kubernetes deletes the contents of a namespace without asking Sluice.
+func describeTopicsAtRiskIn(namespace string, related rule.Related) string {
+	onDisks := protectedTopics(related, func(t *apiv1.KafkaTopic) bool {
+		return slices.ContainsFunc(related.ExternalClusters.KafkasOf(t, related.Kafkas), func(k *apiv1.Kafka) bool { return k.Namespace == namespace })
+	})
+	if len(onDisks) > 0 {
+		return "deleting the namespace deletes the PVCs with the records of " + rule.NameTopics("protected KafkaTopic", namespace, onDisks)
+	}
+	if inside := protectedTopics(related, func(t *apiv1.KafkaTopic) bool { return t.Namespace == namespace }); len(inside) > 0 {
+		return "deleting the namespace deletes " + rule.NameTopics("protected KafkaTopic", namespace, inside) +
+			": Sluice leaves such topics in Kafka without protection, and Strimzi's Topic Operator deletes them"
+	}
+	return ""
 }
 
 // The CRDs that a cluster can depend on.
@@ -37,12 +63,14 @@ const (
 	crdTopics     = "kafkatopics.kafka.strimzi.io"
 	crdRebalances = "kafkarebalances.kafka.strimzi.io"
 	crdPodSets    = "strimzipodsets.core.strimzi.io"
+	// crdMirrorMakers is left over from before Strimzi 0.46, which removed MirrorMaker 1. No supported version needs it.
+	crdMirrorMakers = "kafkamirrormakers.kafka.strimzi.io"
 )
 
 var crdDeletion = rule.Rule[deletion[metav1.Object]]{
 	Name: "crd-protected-deletion",
 	Summary: "A CRD cannot be deleted while a protected Kafka or topic depends on it, because Kubernetes would delete all resources of that kind " +
-		"without asking Sluice. A Kafka that Strimzi runs depends on all of Strimzi's CRDs. A Kafka that Sluice runs depends on the CRDs " +
+		"without asking Sluice. A Kafka that Strimzi runs depends on all of Strimzi's CRDs, except for the obsolete `KafkaMirrorMaker`. A Kafka that Sluice runs depends on the CRDs " +
 		"of `Kafka`, `KafkaNodePool`, `KafkaTopic` and `KafkaRebalance`. A protected topic depends on the CRD of `KafkaTopic`, and also on `Kafka` and " +
 		"`KafkaNodePool` if its brokers have `deleteClaim: true`.",
 	Needs:                 rule.NeedsDeleteRequest,
@@ -69,7 +97,7 @@ func checkCRDDeletion(d deletion[metav1.Object]) []rule.Finding {
 // start without them. Even to recreate a broker's pod, it waits for the list of KafkaConnects (StrimziPodSetController).
 func dependsOnCRD(kafka *apiv1.Kafka, crd string) bool {
 	if !kafka.HandedOver() {
-		return crd == crdPodSets || strings.HasSuffix(crd, "."+apiv1.Group)
+		return crd == crdPodSets || strings.HasSuffix(crd, "."+apiv1.Group) && crd != crdMirrorMakers
 	}
 	return slices.Contains([]string{crdKafkas, crdPools, crdTopics, crdRebalances}, crd)
 }
@@ -92,7 +120,7 @@ func topicsLostWithCRD(crd string, related rule.Related) []string {
 	return namespacedNames(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
 			(crd == crdTopics && effective.IsManageableByAnyOperator(t) ||
-				slices.ContainsFunc(kafkasLosingDisks, func(k *apiv1.Kafka) bool { return effective.IsTopicOf(t, k) }))
+				slices.ContainsFunc(kafkasLosingDisks, func(k *apiv1.Kafka) bool { return related.ExternalClusters.IsTopicOf(t, k) }))
 	})
 }
 

@@ -129,6 +129,32 @@ func nodeOfProtectedPVC(pvc metav1.Object, related rule.Related) (node int64, pr
 	return 0, false
 }
 
+// HowToReleaseVolume says what the user must do before a volume is removed from a pool of a protected Kafka, without knowing
+// what the volume holds. It returns "" if the Kafka is not protected, or if each PVC of the volume has been released with
+// sluice.dev/deletion-policy: delete. pool is the stored version, which still has the volume.
+func HowToReleaseVolume(pool *apiv1.KafkaNodePool, volumeID int64, related rule.Related) string {
+	if !Protected(related.Kafka) {
+		return ""
+	}
+	pvcs, known := related.PVCs[pool.Namespace]
+	if !known {
+		return "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " from the Kafka in a separate change"
+	}
+	related.Pools = []apiv1.KafkaNodePool{*pool}
+	var unreleased []string
+	for i := range pvcs {
+		// The name of a JBOD volume's PVC is data-VOLUME-POD.
+		if _, protected := nodeOfProtectedPVC(&pvcs[i], related); protected && strings.HasPrefix(pvcs[i].Name, fmt.Sprintf("data-%d-", volumeID)) {
+			unreleased = append(unreleased, pvcs[i].Name)
+		}
+	}
+	if len(unreleased) == 0 {
+		return ""
+	}
+	slices.Sort(unreleased)
+	return "first run `" + unprotectCommand(pool.Namespace, unreleased...) + "`"
+}
+
 // unprotectCommand returns the kubectl command that lifts the protection of some PVCs.
 func unprotectCommand(namespace string, pvcs ...string) string {
 	return words.Kubectl("annotate", "pvc", pvcs, namespace, apiv1.AnnotationDeletionPolicy+"="+apiv1.DeletionPolicyDelete, "--overwrite")

@@ -10,7 +10,6 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
-	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -32,12 +31,12 @@ var protectedTopicDisksRule = rule.Rule[deletion[*apiv1.Kafka]]{
 }
 
 func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
-	topics := protectedTopicsOf(d.object, d.related.AllTopics)
+	topics := protectedTopicsOf(d.object, d.related)
 	// If the Kafka itself is protected, the rule kafka-protected-deletion already refuses the deletion.
 	if len(topics) == 0 || Protected(d.object) {
 		return nil
 	}
-	topicsText := "the protected " + words.NounWithNames("KafkaTopic", topics, words.DefaultListLimit)
+	topicsText := rule.NameTopics("protected KafkaTopic", d.object.Namespace, topics)
 	switch disks := disksDeletedWith(d.object, d.related); {
 	case len(disks.brokerPools) > 0:
 		return refuseDeletion(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
@@ -61,23 +60,25 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	return nil
 }
 
-// protectedTopicsOf returns the sorted names of a Kafka's KafkaTopics that have sluice.dev/deletion-policy: protect. A topic
-// with strimzi.io/managed: "false" counts too, because its records are on the same disks.
-func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
-	var names []string
-	for i := range topics {
-		if t := &topics[i]; effective.IsTopicOf(t, kafka) && t.Protected() && t.DeletionTimestamp == nil {
-			names = append(names, t.Name)
-		}
-	}
-	slices.Sort(names)
-	return names
+// protectedTopicsOf returns the KafkaTopics of a Kafka that have sluice.dev/deletion-policy: protect. A topic with
+// strimzi.io/managed: "false" counts too, because its records are on the same disks.
+func protectedTopicsOf(kafka *apiv1.Kafka, related rule.Related) []*apiv1.KafkaTopic {
+	return protectedTopics(related, func(t *apiv1.KafkaTopic) bool { return related.ExternalClusters.IsTopicOf(t, kafka) })
 }
 
-// TopicsLostWithPool returns the sorted names of the protected KafkaTopics that may lose records if a pool is deleted. It
+func protectedTopics(related rule.Related, selected func(*apiv1.KafkaTopic) bool) (topics []*apiv1.KafkaTopic) {
+	for i := range related.AllTopics {
+		if t := &related.AllTopics[i]; t.Protected() && t.DeletionTimestamp == nil && selected(t) {
+			topics = append(topics, t)
+		}
+	}
+	return topics
+}
+
+// TopicsLostWithPool returns the protected KafkaTopics that may lose records if a pool is deleted. It
 // returns nil if the pool's disks survive the deletion. If the storage is ephemeral, or the brokers' PVCs may be deleted with
 // the pool, it returns all protected topics of the pool's Kafka.
-func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []string {
+func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []*apiv1.KafkaTopic {
 	// Narrow this copy of related to the one pool and its PVCs.
 	related.Pools = []apiv1.KafkaNodePool{*pool}
 	if pvcs, known := related.PVCs[pool.Namespace]; known {
@@ -88,7 +89,7 @@ func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []strin
 	if !ephemeral && !disksDeletedWith(related.Kafka, related).mayHoldRecords() {
 		return nil
 	}
-	return protectedTopicsOf(related.Kafka, related.AllTopics)
+	return protectedTopicsOf(related.Kafka, related)
 }
 
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.

@@ -2,6 +2,7 @@ package rule
 
 import (
 	"cmp"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -20,8 +21,8 @@ import (
 type Related struct {
 	// Kafka is the Kafka resource that the validated object, such as a topic or a node pool, belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
-	// Kafkas is set for the deletion of a namespace or a CRD, and has the clusters that may depend on that object. For the
-	// deletion of a CRD, the fields Pools and AllTopics cover all namespaces.
+	// Kafkas is set for the deletion of a namespace or a CRD, and has the clusters that may depend on that object. AllTopics
+	// then covers all namespaces, and for a CRD, so does Pools.
 	Kafkas []apiv1.Kafka
 	// OldKafka is the Kafka resource as it was before the change. It is set if a topic and its Kafka are changed together.
 	OldKafka *apiv1.Kafka
@@ -32,6 +33,12 @@ type Related struct {
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
 	// which the operator is configured to manage topics in.
 	External bool
+	// AlsoAppliedByStrimzi reports that the external cluster is a Kafka whose Topic Operator applies this KafkaTopic too.
+	AlsoAppliedByStrimzi bool
+	// ExternalClusters tell which Kafka the KafkaTopics in AllTopics belong to, and which of them Sluice reaches through an entry.
+	ExternalClusters effective.ExternalClusters
+	// DeletionHold is set for the deletion of a KafkaTopic if the deletion of its Kafka has just been refused.
+	DeletionHold *DeletionHold
 	// MayMoveReplicas reports that Sluice may reassign replicas in the external cluster to change replication factors.
 	MayMoveReplicas bool
 	// AlterableConfigs lists the topic configs that the operator may alter in the external cluster. If set, it overrides
@@ -61,9 +68,12 @@ type Related struct {
 	// HasPoolsOfUnknownContent reports that the cluster may have more pools that `sluice validate` cannot read, such as a pool
 	// in a Helm template. Brokers and controllers then cannot be counted.
 	HasPoolsOfUnknownContent bool
-	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a deletion that may also delete the disks
-	// of a protected topic. A namespace is absent if its PVCs could not be read.
+	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a request that may delete protected
+	// disks. A namespace is absent if its PVCs could not be read.
 	PVCs map[string][]metav1.PartialObjectMetadata
+	// OutsideOfAdmission reports that `sluice validate` runs the rules. It never reads PVCs, so it cannot predict a refusal
+	// that depends on them.
+	OutsideOfAdmission bool
 	// FromSameManifests reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
 	// follow, so the rules that compare a Kafka with its pools can refuse instead of only warning.
 	FromSameManifests bool
@@ -83,6 +93,12 @@ type Related struct {
 	// Templates maps the name of each auto-rebalance template of a Kafka to whether that KafkaRebalance exists. A name is
 	// absent if the template's existence is unknown.
 	Templates map[string]bool
+}
+
+// DeletionHold keeps the topics of a Kafka from being deleted for a while.
+type DeletionHold struct {
+	Kafka *apiv1.Kafka
+	Until time.Time
 }
 
 // Live is what a running Kafka reports about its topics.
@@ -117,7 +133,10 @@ func (r *Related) TopicOperator() effective.Operator {
 // SluiceIsOnlyTopicOperator reports whether only Sluice's topic controller writes to the topics. That controller has its own check
 // against data loss. Otherwise Strimzi's Topic Operator may write, and only the admission webhook can stop a change that deletes records.
 func (r *Related) SluiceIsOnlyTopicOperator() bool {
-	return r.External || effective.SluiceIsOnlyTopicOperator(r.Kafka)
+	if r.External {
+		return !r.AlsoAppliedByStrimzi
+	}
+	return effective.SluiceIsOnlyTopicOperator(r.Kafka)
 }
 
 // TopicConfigContext returns the properties of the cluster that determine a topic's effective configs: the broker defaults, the

@@ -3,12 +3,14 @@ package topic
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -20,12 +22,47 @@ var deletionRules = []rule.Rule[input]{{
 	Needs:                 rule.NeedsDeleteRequest,
 	AlwaysEnforcedBecause: "a deletion cannot be undone",
 	Check:                 checkProtectedDeletion,
+}, {
+	Name: "topic-deletion-with-kafka",
+	Summary: "The deletion of the topic's Kafka was refused in the last ten minutes, so this deletion is probably part of the same mistake. " +
+		"To delete the topic now, annotate it with `sluice.dev/deletion-policy: delete`, or lift the protection of the Kafka. " +
+		"See [Protecting a cluster](../../guides/deleting-clusters.md#protecting-a-cluster).",
+	Needs:                 rule.NeedsDeleteRequest,
+	AlwaysEnforcedBecause: "the protection of the cluster would cost the records of its topics",
+	Check:                 checkDeletionWithKafka,
 }}
 
-// ValidateDeletion returns the findings for the deletion of a KafkaTopic. If the KafkaTopic itself has
+// liftingRules are not described again, because they share the name of protectionLifted.
+var liftingRules = []rule.Rule[input]{{Name: ruleProtectionLifted, Check: checkProtectionLiftedByDeletion}}
+
+// ValidateDeletion returns the findings for the deletion of a KafkaTopic. If the KafkaTopic is managed and has
 // sluice.dev/deletion-policy: protect, the result does not depend on related, which may then be empty.
 func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result {
-	return rule.NewResult(rule.Run(deletionRules, input{topic: topic, related: related}))
+	return rule.NewResult(rule.Run(slices.Concat(deletionRules, liftingRules), input{topic: topic, related: related}))
+}
+
+// MayBeHeld reports whether the deletion of a KafkaTopic depends on Related.DeletionHold. It does not if the deletion is refused
+// anyway, cannot delete the topic, or is confirmed by sluice.dev/deletion-policy: delete.
+func MayBeHeld(t *apiv1.KafkaTopic) bool {
+	return effective.IsManageableByAnyOperator(t) && t.DeletionTimestamp == nil && !t.Protected() && !topicplan.ConfirmsDeletion(t)
+}
+
+func checkDeletionWithKafka(in input) []rule.Finding {
+	t, hold := in.topic, in.related.DeletionHold
+	if hold == nil || !MayBeHeld(t) {
+		return nil
+	}
+	in.related.Kafka = hold.Kafka
+	if in.related.SluiceIsOnlyTopicOperator() && topicplan.OutlivesResource(t) {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: field.NewPath("metadata", "name"),
+		RecordLosses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}},
+		Message: fmt.Sprintf("the deletion of the Kafka %s has just been refused, so this deletion may be part of the same mistake: to delete the topic %s "+
+			"with all its records, wait until %s, or first annotate this resource %s: %s", hold.Kafka.Name, t.ClaimedName(),
+			hold.Until.UTC().Format(time.TimeOnly+" MST"), apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete),
+	}}
 }
 
 // checkProtectedDeletion refuses to delete a KafkaTopic if that could delete a protected topic in Kafka. Several KafkaTopics

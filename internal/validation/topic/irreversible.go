@@ -31,10 +31,12 @@ var irreversibleRules = []rule.Rule[topicUpdate]{
 		"history of each key.", loss.ShorterCompactionLag),
 	lossRule("topic-tombstone-retention-shorter", "The effective `delete.retention.ms` of a compacted topic decreases, so Kafka deletes tombstones "+
 		"sooner, and a slow consumer can miss that a key was deleted.", loss.ShorterTombstoneRetention),
-	lossRule("topic-remote-storage-deleted", "Tiered storage is disabled with `remote.log.delete.on.disable`, so Kafka deletes the topic's "+
-		"records in remote storage.", loss.RemoteStorageDeleted),
+	lossRule("topic-remote-storage-deleted", "Tiered storage is disabled with `remote.log.delete.on.disable`, or in any way on an external "+
+		"cluster, so Kafka deletes the topic's records in remote storage.", loss.RemoteStorageDeleted),
+	timestampsFromProducers,
 	partitionsAdded,
 	protectedChange,
+	protectionLifted,
 }
 
 // topicUpdate is the input of irreversibleRules.
@@ -61,6 +63,10 @@ func checkIrreversible(in input) []rule.Finding {
 		u.lossesUnderManagingOperator, u.comparedWithKafka = in.lossesInKafka(configs), true
 	case in.refersToSameTopic():
 		u.lossesUnderManagingOperator = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
+		if in.related.OldKafka != nil {
+			u.lossesUnderManagingOperator = loss.Merge(u.lossesUnderManagingOperator,
+				in.lossesByInheriting(in.old, in.topic, in.related.TopicOperator(), effective.DefaultsFromKafkaSpec(in.related.OldKafka)))
+		}
 	}
 	return rule.Run(irreversibleRules, u)
 }
@@ -84,16 +90,33 @@ func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
 
 // lossesBetween returns the losses if an operator applies the manifest "to" to a topic that matches the manifest "from".
 func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
+	return in.compare(in.configsBetween(from, to, operator, in.related.TopicConfigContext(in.opts).Defaults))
+}
+
+// configsBetween predicts the configs of a topic before and after an operator applies the manifest "to" in place of the
+// manifest "from", while the brokers have the given defaults.
+func (in input) configsBetween(from, to *apiv1.KafkaTopic, operator effective.Operator, defaults effective.Values) (before, after effective.Values) {
 	configContext := in.related.TopicConfigContext(in.opts)
 	configContext.Operator = operator
 	oldConfigContext := configContext
 	if in.related.OldKafka != nil {
 		oldConfigContext.Defaults = effective.DefaultsFromKafkaSpec(in.related.OldKafka)
 	}
-	// Update changes nothing. It predicts the topic's configs before and after the update, as two functions that look up a
-	// config by its name.
-	before, after := configContext.Update(oldConfigContext.CurrentValues(from), from, to)
-	return loss.Compare(to.EffectiveName(), before, after)
+	configContext.Defaults = defaults
+	return configContext.Update(oldConfigContext.CurrentValues(from), from, to)
+}
+
+// compare returns the losses between two states of the topic.
+func (in input) compare(before, after effective.Values) []loss.Change {
+	changes := loss.Compare(in.topic.EffectiveName(), before, after)
+	for i, c := range changes {
+		// Apache Kafka refuses to disable remote storage without remote.log.delete.on.disable, but a hosted service can have
+		// its own switch, such as remote.log.msk.disable.policy on Amazon MSK.
+		if in.related.External && c.Cause == loss.RemoteStorageDeleted && c.From.Known {
+			changes[i].Likely = true
+		}
+	}
+	return changes
 }
 
 // lossesInKafka compares a topic's current configs in Kafka with its configs after the update, and returns the changes that can
@@ -111,7 +134,7 @@ func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Cha
 			effective.DefaultsAfterUpdateWithOverrides(groupDefaults, oldKafka, kafka)} {
 			// TopicValuesOnGroup returns the topic's current configs as the brokers in group i apply them.
 			before, after := configContext.Update(brokerGroups.TopicValuesOnGroup(i, configs), in.old, in.topic)
-			changes = loss.Merge(changes, loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
+			changes = loss.Merge(changes, in.compare(before, func(config string) effective.Value {
 				if v := after(config); v.Source != effective.Inherited || in.omittedConfigHandling(config) != configKept {
 					return v
 				}
@@ -172,7 +195,7 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[topicUpdate] {
 			if u.sluiceMayKeepConfig(c) {
 				condition = ", unless Sluice keeps the value because it takes the topic over"
 			}
-			consequence := c.Consequence()
+			consequence := c.Consequence() + u.describePendingDefault(c)
 			if u.isProtectedBySluiceController() {
 				consequence = "Sluice holds this change back if it would delete records, because the topic is protected"
 			}

@@ -40,7 +40,7 @@ const ProtectedChange = "topic-protected-change"
 var protectedChange = rule.Rule[topicUpdate]{
 	Name: ProtectedChange,
 	Summary: "The change can delete records of a topic with `sluice.dev/deletion-policy: protect`. This includes a change to a default that the " +
-		"topic inherits from its Kafka, a change of another resource for the same topic, and a handover to Strimzi's Topic Operator. " +
+		"topic inherits from its Kafka, inheriting a default that the brokers may not have yet, a change of another resource for the same topic, and a handover to Strimzi's Topic Operator. " +
 		"To go ahead, first remove the annotation in a separate change. See [Protected topics](../data-loss.md#protected-topics).",
 	Needs:                 rule.NeedsOldObject,
 	AlwaysEnforcedBecause: "deleted records cannot be restored",
@@ -124,6 +124,14 @@ func (u topicUpdate) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
 	changes := u.lossesBetween(from, to, effective.Strimzi)
 	if operator := u.related.TopicOperator(); operator != effective.Strimzi {
 		changes = loss.Merge(changes, u.lossesBetween(from, to, operator))
+	}
+	if defaults := u.defaultsBeforeRollout(); defaults != nil {
+		// A loss under the new default is reported instead, because waiting for that default would not help.
+		for _, c := range u.lossesByInheriting(from, to, effective.Strimzi, defaults) {
+			if !slices.ContainsFunc(changes, hasSameCauseAs(c)) {
+				changes = append(changes, c)
+			}
+		}
 	}
 	return changes
 }
@@ -287,11 +295,14 @@ func (u topicUpdate) refuseLosses(changes []loss.Change, protector *apiv1.KafkaT
 		if !c.Likely && u.related.Kafka == nil && !u.related.External {
 			unknownClusterHint = "; the change may be harmless, but its cluster is unknown (sluice validate needs the Kafka's manifest, or --external-cluster)"
 		}
+		fix := "if this is intended, first remove the annotation " + apiv1.AnnotationDeletionPolicy + " in a separate change"
+		if u.isCausedByPendingDefault(c) {
+			fix = "the brokers may not have the Kafka's current default yet, so keep this config until the Kafka is ready, and remove it in a later change"
+		}
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, ShowAsForbiddenField: true, Path: topicConfigPath(c.Config), DedupKey: c.Config, Value: c.To.Text,
 			RecordLosses: []loss.Change{reportedLoss},
-			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change%s",
-				c.Transition(), c.Consequence(), u.describeProtection(protector), apiv1.AnnotationDeletionPolicy, unknownClusterHint),
+			Message:      fmt.Sprintf("%s, so %s, but %s: %s%s", c.Transition(), c.Consequence(), u.describeProtection(protector), fix, unknownClusterHint),
 		})
 	}
 	return found

@@ -1,0 +1,51 @@
+package topic
+
+import (
+	"context"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// If an external cluster leads to a Kafka, KafkaTopics reach that Kafka both through the external cluster and from beside the
+// Kafka. A loop reconciles only one of these groups. This file tells it about the protected KafkaTopics of the other group,
+// because they protect the same topics.
+
+// shareProtection tells the loop l whether t protects one of its topics from outside. ownLoop is the loop of t, or nil. The
+// caller holds c.mu.
+func (c *Controller) shareProtection(t *apiv1.KafkaTopic, l, ownLoop *loop) {
+	switch {
+	case len(c.externalClusters) == 0:
+	case l != ownLoop && t.Protected() && slices.ContainsFunc(l.cluster.Kafkas(), func(kafka key) bool { return c.isTopicOf(t, kafka) }):
+		l.reconciler.ObserveProtector(t)
+	default:
+		l.reconciler.ForgetProtector(client.ObjectKeyFromObject(t))
+	}
+}
+
+// shareExistingProtections tells a new loop about the protected KafkaTopics of the external clusters. The caller holds c.mu.
+func (c *Controller) shareExistingProtections(l *loop) {
+	for _, other := range c.loops {
+		if l.cluster.Kafka != nil && slices.Contains(other.cluster.LeadsTo, *l.cluster.Kafka) {
+			for _, t := range other.index.Topics() {
+				c.shareProtection(t, l, other)
+			}
+		}
+	}
+}
+
+func (c *Controller) isTopicOf(t *apiv1.KafkaTopic, k key) bool {
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name}}
+	if c.kafkaWatcher != nil && t.Labels[apiv1.LabelCluster] == k.Name && t.Namespace != k.Namespace && c.externalClusters.Serving(t) == nil {
+		// Only the spec says whether Strimzi's Topic Operator watches this namespace. If it cannot be read, that is assumed.
+		stored, err := c.kafkaWatcher.getKafka(context.Background(), k)
+		if stored == nil {
+			return err != nil
+		}
+		kafka = stored
+	}
+	return c.externalClusters.IsTopicOf(t, kafka)
+}
