@@ -139,14 +139,18 @@ func (o validateOptions) buildRequest(stdin io.Reader) (validate.Request, error)
 		if isEmptiedFolder := len(o.oldPaths) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !isEmptiedFolder {
 			return req, err
 		}
-		// Templates, such as Helm's, cannot be validated. With --old, they are listed anyway, so that the report can say that a
-		// template has changed and was not checked.
-		if req.Files = append(req.Files, files...); len(o.oldPaths) > 0 {
-			req.Files = append(req.Files, listTemplates(path, o.recursive, exclude)...)
-		}
+		req.Files = append(req.Files, files...)
 	}
 	req.Files = withoutOldFiles(req.Files, o.paths, o.oldPaths)
+	if len(o.oldPaths) == 0 {
+		return req, nil
+	}
+	for _, path := range o.paths {
+		req.OtherFiles = append(req.OtherFiles, listOtherFiles(path, o.recursive, exclude)...)
+	}
+	req.OtherFiles = withoutOldFiles(req.OtherFiles, o.paths, o.oldPaths)
 	scope := validate.Scope{Paths: o.paths, OldPaths: o.oldPaths, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
+	otherScope := validate.Scope{Paths: o.paths, OldPaths: o.oldPaths, Recursive: true, Exclude: exclude, Files: req.OtherFiles}
 	for _, path := range o.oldPaths {
 		files, err := listFiles("--old=", path, o.recursive, exclude, nil)
 		// An empty --old folder is an error. It may come from a failed checkout, and the change would then seem to remove
@@ -156,10 +160,10 @@ func (o validateOptions) buildRequest(stdin io.Reader) (validate.Request, error)
 		} else if err != nil {
 			return req, err
 		}
-		files = append(files, listTemplates(path, o.recursive, exclude)...)
-		// Record which new file corresponds to each old file.
+		files, others := o.withoutNewFolders(files, path), o.withoutNewFolders(listOtherFiles(path, o.recursive, exclude), path)
 		scope.FindSuccessors(path, files)
-		req.Old = append(req.Old, files...)
+		otherScope.FindSuccessors(path, others)
+		req.Old, req.OldOtherFiles = append(req.Old, files...), append(req.OldOtherFiles, others...)
 	}
 	return req, nil
 }
@@ -169,11 +173,33 @@ func (o validateOptions) buildRequest(stdin io.Reader) (validate.Request, error)
 // manifests/next --old manifests`.
 func withoutOldFiles(files []validate.File, newPaths, oldPaths []string) []validate.File {
 	for _, oldPath := range oldPaths {
-		if !slices.ContainsFunc(newPaths, func(name string) bool { return validate.Within(name, oldPath) }) {
-			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && validate.Within(f.Name, oldPath) })
+		if slices.ContainsFunc(newPaths, func(name string) bool { return validate.Within(realPath(name), realPath(oldPath)) }) {
+			continue
+		}
+		for _, name := range newPaths {
+			if below, err := filepath.Rel(realPath(name), realPath(oldPath)); err == nil && filepath.IsLocal(below) {
+				files = slices.DeleteFunc(files, func(f validate.File) bool { return validate.Within(f.Name, filepath.Join(name, below)) })
+			}
 		}
 	}
 	return files
+}
+
+// realPath returns the absolute path of a file or folder, without symbolic links if they can be resolved.
+func realPath(name string) string {
+	absolute, _ := filepath.Abs(name)
+	resolved, _ := filepath.EvalSymlinks(absolute)
+	return cmp.Or(resolved, absolute, name)
+}
+
+// withoutNewFolders removes the files of new folders from the files that were found at oldPath, as with `-f manifests/next --old
+// manifests`.
+func (o validateOptions) withoutNewFolders(files []validate.File, oldPath string) []validate.File {
+	folders := slices.DeleteFunc(slices.Clone(o.paths), func(name string) bool {
+		info, err := os.Stat(name)
+		return err != nil || !info.IsDir()
+	})
+	return withoutOldFiles(files, []string{oldPath}, folders)
 }
 
 // run validates the files or, if there are none, the resources that are stored in the Kubernetes cluster of --kube-context.
@@ -220,13 +246,12 @@ func listFolder(name string, recursive bool, exclude validate.Exclude) ([]valida
 	return files, err
 }
 
-// listTemplates returns the files in a folder from which a tool such as Helm, Jinja or Jsonnet may render manifests, for example
-// *.tpl and *.j2. It returns nothing if the path is not a folder.
-func listTemplates(name string, recursive bool, exclude validate.Exclude) []validate.File {
+// listOtherFiles returns the files in a folder that listFiles omits. It returns nothing if the path is not a folder.
+func listOtherFiles(name string, recursive bool, exclude validate.Exclude) []validate.File {
 	if name == validate.Stdin {
 		return nil
 	}
-	return validate.Templates(os.DirFS(name), recursive, displayPathFunc(name), exclude)
+	return validate.OtherFiles(os.DirFS(name), recursive, displayPathFunc(name), exclude)
 }
 
 // displayPathFunc returns a function that converts a path relative to folder into the path to show in messages, by prepending

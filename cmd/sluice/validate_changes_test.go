@@ -125,9 +125,9 @@ func TestValidateWarnsOfDeletedKafkaTopicManifestsButNotOfMovedOrExcludedOnes(t 
 		"excluded by its new path":          {teams, teams, whole + " --exclude topics/y/", ""},
 		"excluded and deleted":              {teams, files{"x/a.yaml": a}, whole + " --exclude topics/y/", ""},
 		"outside of the named file":         {both, both, "-f topics/a.yaml --old .old/topics", ""},
-		"outside of the named folder":       {teams, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", ""},
-		"outside of a new folder":           {both, files{"a.yaml": a, "b.yaml": b, "z/c.yaml": topic("c", "")}, "-R -f topics/z --old .old", ""},
-		"inside of the named folder":        {files{"x/a.yaml": a, "x/b.yaml": b, "c.yaml": topic("c", "")}, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", "b"},
+		"only in the larger old folder":     {teams, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", "b"},
+		"only in an unrelated old folder":   {both, files{"a.yaml": a, "b.yaml": b, "z/c.yaml": topic("c", "")}, "-R -f topics/z --old .old", "ab"},
+		"inside of the named folder":        {files{"x/a.yaml": a, "x/b.yaml": b, "c.yaml": topic("c", "")}, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics/x", "b"},
 		"in an old folder beside the named": {teams, teams, "-f topics/x --old .old/topics/x --old .old/topics/y", ""},
 		"a named old file that is gone":     {both, files{"a.yaml": a}, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", "b"},
 		"a named old file that stays":       {both, both, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", ""},
@@ -198,7 +198,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		both, old, now files
-		// want lists the severity and the rule of each message. says is a part of the first message's text.
+		// want lists the severity and the rule of each message. says is a part of the text of the first error or warning.
 		want, says string
 	}{
 		"a cluster whose PVCs stay": {old: files{"k.yaml": kafka, "p.yaml": kept}, want: "warning kafka-removed warning pool-removed", says: "PVCs stay"},
@@ -212,7 +212,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 		"a protected topic that only Helm keeps": {old: files{"t.yaml": topic("b", protect+", helm.sh/resource-policy: keep")}, want: "warning topic-protected-deletion"},
 		"a protected topic is dropped from a kustomization": {
 			both: files{"t.yaml": topic("b", protect)}, old: files{"kustomization.yaml": "resources: [a.yaml, t.yaml]"},
-			now: files{"kustomization.yaml": "resources: [a.yaml]"}, want: "error topic-protected-deletion", says: "no longer included",
+			now: files{"kustomization.yaml": "resources: [a.yaml]"}, want: "note change-not-compared error topic-protected-deletion", says: "no longer included",
 		},
 		"the controllers move to a new pool": {
 			both: files{"k.yaml": kafka}, old: files{"p.yaml": kept}, now: files{"p.yaml": pool("nodes", "broker", false), "q.yaml": pool("quorum", "controller", false)},
@@ -229,7 +229,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 		"a topic moves between kustomizations": {
 			both: files{"shared/b.yaml": topic("b", ""), "shared/kustomization.yaml": "resources: [b.yaml]"},
 			old:  files{"x/kustomization.yaml": "resources: [../shared]", "y/kustomization.yaml": "resources: []"},
-			now:  files{"y/kustomization.yaml": "resources: [../shared]", "x/kustomization.yaml": "resources: []"}, want: "warning manifest-moved",
+			now:  files{"y/kustomization.yaml": "resources: [../shared]", "x/kustomization.yaml": "resources: []"}, want: "note change-not-compared warning manifest-moved",
 		},
 		"a topic moves into a kustomization that renames it": {
 			old:  files{"b.yaml": topic("b", ""), "kustomization.yaml": "resources: [a.yaml, b.yaml]"},
@@ -238,10 +238,10 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 		},
 		"a new environment": {
 			both: files{"base/b.yaml": topic("b", ""), "base/kustomization.yaml": "resources: [b.yaml]"},
-			now:  files{"dev/kustomization.yaml": "{resources: [../base], namespace: dev}"},
+			now:  files{"dev/kustomization.yaml": "{resources: [../base], namespace: dev}"}, want: "note change-not-compared",
 		},
 		"a kustomization is removed with its topics": {
-			old: files{"x/b.yaml": topic("b", ""), "x/kustomization.yaml": "{resources: [b.yaml], namespace: x}"}, want: "warning topic-removed",
+			old: files{"x/b.yaml": topic("b", ""), "x/kustomization.yaml": "{resources: [b.yaml], namespace: x}"}, want: "note change-not-compared warning topic-removed",
 		},
 		"an unchanged hook":    {both: files{"t.yaml": topic("b", "helm.sh/hook: pre-upgrade")}, want: "warning manifest-recreated"},
 		"a hook of helm test":  {both: files{"t.yaml": topic("b", "helm.sh/hook: test")}},
@@ -254,7 +254,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 		"an Application of topics": {
 			both: files{"teams/shop/b.yaml": topic("b", "")}, old: files{"app.yaml": application("Application", "{source: {path: teams/shop}}")}, want: "note change-not-compared",
 		},
-		"an Application of something else": {old: files{"app.yaml": application("Application", "{source: {path: web}}")}},
+		"an Application of something else": {old: files{"app.yaml": application("Application", "{source: {path: web}}")}, want: "note change-not-compared"},
 		"a variable of Flux": {
 			both: files{"t.yaml": topic("b", `retention.ms: "${RETENTION}"`)}, old: files{"v.yaml": variable("-1")}, now: files{"v.yaml": variable("1")},
 			want: "note change-not-compared",
@@ -264,6 +264,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 			both: files{"kustomization.yaml": "{resources: [a.yaml], patches: [{path: web.yaml}]}"},
 			old:  files{"web.yaml": "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 1}}"},
 			now:  files{"web.yaml": "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 2}}"},
+			want: "note change-not-compared",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -282,6 +283,7 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 			for _, m := range messages {
 				got = append(got, string(m.Severity), m.Rule)
 			}
+			messages = slices.DeleteFunc(messages, func(m validate.Message) bool { return m.Severity == validate.Note })
 			if strings.Join(got, " ") != tc.want || (code == 1) != strings.Contains(tc.want, "error") || tc.says != "" && !strings.Contains(messages[0].Text, tc.says) {
 				t.Errorf("got %v and the exit code %d, want %s with %q", got, code, tc.want, tc.says)
 			}

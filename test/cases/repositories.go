@@ -30,6 +30,9 @@ type Repository struct {
 	Destructive bool
 	// Deleted are the resources that Argo CD deletes, or deletes and creates again, as Kind/name.
 	Deleted []string
+	// NeedsRendering reports that the effect of the commit does not show in its source files. ChangesOtherKinds reports that the
+	// commit changes a rendered resource that is not Strimzi's.
+	NeedsRendering, ChangesOtherKinds bool
 }
 
 // Repositories returns the commits.
@@ -46,7 +49,8 @@ func Repositories() ([]Repository, error) {
 	var all []Repository
 	for _, layout := range layouts {
 		for i, c := range append(layout.Destructive, layout.Harmless...) {
-			r := Repository{Name: layout.Tool + ": " + c.Name, Tool: layout.Tool, Sources: layout.Sources, Destructive: i < len(layout.Destructive), Deleted: c.Deleted}
+			r := Repository{Name: layout.Tool + ": " + c.Name, Tool: layout.Tool, Sources: layout.Sources, Destructive: i < len(layout.Destructive), Deleted: c.Deleted,
+				NeedsRendering: c.NeedsRendering, ChangesOtherKinds: c.ChangesOtherKinds}
 			var err error
 			if r.Old, err = edited(layout.Files, c.Before); err == nil {
 				r.New, err = edited(r.Old, c.Edits)
@@ -64,6 +68,8 @@ type commit struct {
 	Name          string
 	Before, Edits []edit
 	Deleted       []string
+
+	NeedsRendering, ChangesOtherKinds bool
 }
 
 // edit replaces a text in a file, moves the file, writes it, or else removes it.

@@ -1,5 +1,6 @@
 # Commits to three repositories. Each commit edits the files of its repository, after the edits in before have been made.
 # deleted lists the resources that Argo CD deletes. A commit can also be destructive because of a config.
+# needsRendering marks a destructive commit whose effect shows only in the rendered manifests.
 - tool: plain
   sources: [cluster, team-a, team-b]
   files:
@@ -162,29 +163,36 @@
     edits: [{file: overlays/prod/kustomization.yaml, write: "resources: [clicks.yaml]"}]
     deleted: [Kafka/shop, KafkaNodePool/brokers, KafkaNodePool/controllers, KafkaTopic/audit, KafkaTopic/orders]
   - name: a name prefix is added
+    needsRendering: true
     edits: [{file: overlays/prod/kustomization.yaml, replace: "patches:", with: "namePrefix: prod-\npatches:"}]
     deleted: [Kafka/shop, KafkaNodePool/brokers, KafkaNodePool/controllers, KafkaTopic/audit, KafkaTopic/clicks, KafkaTopic/orders]
   - name: a patch shortens the retention
+    needsRendering: true
     edits: [{file: overlays/prod/orders.yaml, replace: "31536000000", with: "86400000"}]
   - name: a patch is no longer applied
+    needsRendering: true
     edits: [{file: overlays/prod/kustomization.yaml, replace: "patches:\n- path: orders.yaml\n"}]
   - name: a patch deletes a topic
+    needsRendering: true
     edits:
     - file: overlays/prod/kustomization.yaml
       replace: "patches:"
       with: "patches:\n- patch: '{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: audit}, $patch: delete}'"
     deleted: [KafkaTopic/audit]
   - name: a JSON patch ends the compaction
+    needsRendering: true
     edits:
     - {file: overlays/prod/policy.yaml, write: "- {op: replace, path: /spec/config/cleanup.policy, value: delete}"}
     - {file: overlays/prod/kustomization.yaml, replace: "patches:", with: "patches:\n- {path: policy.yaml, target: {kind: KafkaTopic, name: audit}}"}
   - name: a component shortens the default
+    needsRendering: true
     before:
     - {file: short/kustomization.yaml, write: "apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\npatches: [{path: kafka.yaml, target: {kind: Kafka}}]"}
     - {file: short/kafka.yaml, write: "- {op: replace, path: /spec/kafka/config/log.retention.hours, value: 72}"}
     - {file: overlays/prod/kustomization.yaml, replace: "patches:", with: "components: [../../short]\npatches:"}
     edits: [{file: short/kafka.yaml, replace: "72", with: "1"}]
   - name: the base enables a retention that a patch sets
+    needsRendering: true
     before:
     - {file: base/orders.yaml, replace: "retention.ms: 2592000000", with: "retention.ms: -1, cleanup.policy: compact"}
     edits: [{file: base/orders.yaml, replace: "compact", with: "'compact,delete'"}]
@@ -258,23 +266,30 @@
       {{- end }}
   destructive:
   - name: a topic is removed from the values
+    needsRendering: true
     edits: [{file: chart/values.yaml, replace: "  audit: {cleanup.policy: compact}\n"}]
     deleted: [KafkaTopic/shop-audit]
   - name: a value shortens the retention
+    needsRendering: true
     edits: [{file: chart/values.yaml, replace: "2592000000", with: "86400000"}]
   - name: a value disables the Kafka
+    needsRendering: true
     edits: [{file: chart/values.yaml, replace: "cluster: true", with: "cluster: false"}]
     deleted: [Kafka/shop]
   - name: a helper renames the topics
+    needsRendering: true
     edits: [{file: chart/templates/_helpers.tpl, replace: "shop", with: "store"}]
     deleted: [KafkaTopic/shop-audit, KafkaTopic/shop-orders]
   - name: the template of the topics is removed
+    needsRendering: true
     edits: [{file: chart/templates/topics.yaml}]
     deleted: [KafkaTopic/shop-audit, KafkaTopic/shop-orders]
   - name: the topics become hooks
+    needsRendering: true
     edits: [{file: chart/templates/topics.yaml, replace: "annotations:", with: "annotations:\n    helm.sh/hook: pre-install,pre-upgrade"}]
     deleted: [KafkaTopic/shop-audit, KafkaTopic/shop-orders]
   - name: a template drops the configs
+    needsRendering: true
     edits: [{file: chart/templates/topics.yaml, replace: "{{ toJson $config }}", with: "{}"}]
   harmless:
   - name: a topic is added to the values
@@ -288,4 +303,5 @@
   - name: a template is renamed
     edits: [{file: chart/templates/topics.yaml, moveTo: chart/templates/kafka-topics.yaml}]
   - name: a ConfigMap is added
+    changesOtherKinds: true
     edits: [{file: chart/templates/settings.yaml, write: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}"}]

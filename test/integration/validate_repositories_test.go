@@ -39,7 +39,7 @@ func TestValidateNeverReportsADestructiveCommitAsSafe(t *testing.T) {
 			if unchanged := compareIn(t, dir, sluice, "-R", "-f", "old", "--old", "old"); unchanged.notCompared || r.Tool == cases.Plain && said.notCompared {
 				t.Error("an unchanged or plain repository is named as not compared")
 			}
-			if !said.notCompared {
+			if !said.notCompared || !r.NeedsRendering {
 				said.wantVerdictOf(t, r)
 			}
 			if renderer := renderers[r.Tool]; renderer != nil {
@@ -51,8 +51,8 @@ func TestValidateNeverReportsADestructiveCommitAsSafe(t *testing.T) {
 					writeFiles(t, dir, map[string]string{revision + ".yaml": string(rendered)})
 				}
 				rendered := compareIn(t, dir, sluice, "-f", "new.yaml", "--old", "old.yaml")
-				if rendered.wantVerdictOf(t, r); rendered.notCompared {
-					t.Error("the rendered manifests are named as not compared")
+				if rendered.wantVerdictOf(t, r); rendered.notCompared != r.ChangesOtherKinds {
+					t.Errorf("the rendered manifests are named as not compared: %v, want %v", rendered.notCompared, r.ChangesOtherKinds)
 				}
 			}
 		})

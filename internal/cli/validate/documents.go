@@ -41,8 +41,9 @@ type fileContent struct {
 	uncheckedTemplates []string
 	// kustomization is nil unless the file is a kustomization.yaml.
 	kustomization *kustomization
-	// renderInput is used to notice changes to the file that --old cannot evaluate, such as changed Helm values.
-	renderInput renderInput
+	// digest is a hash of the file's text, and skippedDigests has a hash of each document that is counted in skipped.
+	digest         uint64
+	skippedDigests []uint64
 	// readFailed reports that the file could not be opened or read.
 	readFailed bool
 	// isTestStep reports that the file belongs to a test of kuttl or Chainsaw.
@@ -61,15 +62,18 @@ func (c *fileContent) add(part fileContent) {
 	c.manifests, c.messages = append(c.manifests, part.manifests...), append(c.messages, part.messages...)
 	c.uncheckedTemplates, c.isTestStep = append(c.uncheckedTemplates, part.uncheckedTemplates...), c.isTestStep || part.isTestStep
 	c.kustomization = cmp.Or(c.kustomization, part.kustomization)
-	c.renderInput.deployers, c.renderInput.variables = mergeMaps(c.renderInput.deployers,
-		part.renderInput.deployers), mergeMaps(c.renderInput.variables, part.renderInput.variables)
+	c.skippedDigests = append(c.skippedDigests, part.skippedDigests...)
 	maps.Copy(c.facts, part.facts)
 	for category, n := range part.skipped {
 		c.skipped[category] += n
 	}
 }
 
-var digestSeed = maphash.MakeSeed()
+// skip records a document that is not validated.
+func (c *fileContent) skip(category string, text []byte) {
+	c.skipped[category]++
+	c.skippedDigests = append(c.skippedDigests, maphash.Bytes(digestSeed, text))
+}
 
 // batchSize is the number of documents or manifests of a file that one goroutine processes at a time.
 const batchSize = 1000
@@ -89,11 +93,7 @@ func readFile(ctx context.Context, file File, namespace string, shouldReduceTopi
 		return c, err
 	}
 	text := textfile.ToUTF8(data)
-	c.renderInput.digest = maphash.Bytes(digestSeed, text)
-	if file.Template {
-		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziTextSize)])
-		return c, nil
-	}
+	c.digest = maphash.Bytes(digestSeed, text)
 	docs := c.splitIntoDocuments(file, text, isWholeFile)
 	c.objectCount.Store(int64(len(docs)))
 	batches := slices.Collect(slices.Chunk(docs, batchSize))
@@ -121,9 +121,6 @@ func readFile(ctx context.Context, file File, namespace string, shouldReduceTopi
 	for _, part := range parts {
 		c.add(part)
 	}
-	if c.skipped[skippedNotKubernetesObject]+c.skipped[skippedNotYAML] > 0 {
-		c.renderInput.mentionsKafka = kafkaOrStrimzi.Match(text[:min(len(text), maxNonStrimziTextSize)])
-	}
 	return c, nil
 }
 
@@ -139,7 +136,7 @@ func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile boo
 	}
 	// Search for "strimzi" too, because looksLikeStrimzi alone would judge all documents by the kind of the first document.
 	if len(text) > maxNonStrimziTextSize && !bytes.Contains(text, []byte("strimzi")) && !looksLikeStrimzi(text) {
-		c.skipped[skippedLargeText]++
+		c.skip(skippedLargeText, text)
 		return nil
 	}
 	var docs []*document
@@ -160,7 +157,7 @@ func (c *fileContent) splitIntoDocuments(file File, text []byte, isWholeFile boo
 // addDocument parses one document, and adds its objects, or the messages about its mistakes, to c.
 func (c *fileContent) addDocument(file File, doc *document, namespace string) {
 	if len(doc.text) > maxNonStrimziTextSize && !looksLikeStrimzi(doc.text) {
-		c.skipped[skippedLargeText]++
+		c.skip(skippedLargeText, doc.text)
 		return
 	}
 	if problem := describeExceededLimit(doc.text); problem != "" {
@@ -187,7 +184,7 @@ func (c *fileContent) addDocument(file File, doc *document, namespace string) {
 func (c *fileContent) addUnparsableDocument(file File, doc *document, err error) {
 	switch {
 	case isKustomization(file) || !doc.isTemplate && !looksLikeStrimzi(doc.text):
-		c.skipped[skippedNotYAML]++
+		c.skip(skippedNotYAML, doc.text)
 	case doc.hasDroppedFields:
 		c.uncheckedTemplates = append(c.uncheckedTemplates, file.Name)
 	default:
@@ -252,7 +249,7 @@ func (c *fileContent) addObjects(file File, doc *document, raw []byte, prefix, n
 		c.addOtherKind(file, h, raw)
 	default:
 		m := newManifest(h, namespace)
-		m.file, m.relativePath, m.doc, m.pathInDocument = file.Name, file.Relative, doc, prefix
+		m.file, m.relativePath, m.successorFile, m.doc, m.pathInDocument = file.Name, file.Relative, file.Successor, doc, prefix
 		if m.firstLine = doc.firstLine(); prefix != "" {
 			m.firstLine = doc.lineOf(prefix, "")
 		}
@@ -294,13 +291,12 @@ func (c *fileContent) addListItems(file File, doc *document, h header, raw []byt
 
 // addOtherKind counts a document of a kind that has no rules. It keeps the parts that affect other files, such as a kustomization.
 func (c *fileContent) addOtherKind(file File, h header, raw []byte) {
-	c.skipped[h.versionAndKind()]++
+	c.skip(h.versionAndKind(), raw)
 	c.isTestStep = c.isTestStep || h.isTestStep()
 	if isKustomization(file) {
 		c.kustomization = &kustomization{}
-		_, _ = json.Unmarshal(raw, c.kustomization), json.Unmarshal(raw, &c.kustomization.fields) // fields of a wrong type stay empty
+		_ = json.Unmarshal(raw, c.kustomization) // fields of a wrong type stay empty
 	}
-	c.renderInput.addIfRelevant(file, h, raw)
 }
 
 // decodeFactsConfigMap decodes a ConfigMap in which the operator has published the observed state of a Kafka cluster, such as its
@@ -362,6 +358,8 @@ type manifest struct {
 	doc                *document
 	pathInDocument     string // path of the object in its document
 	firstLine          int
+	// successorFile is the Successor of an old manifest's file.
+	successorFile string
 
 	// object is nil if the manifest has values of the wrong type. The object is then known to exist, but its content is unknown.
 	object metav1.Object

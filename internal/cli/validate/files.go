@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // Stdin is the name of the standard input, as an argument and in messages.
@@ -26,10 +27,6 @@ type File struct {
 	Open func() (io.ReadCloser, error)
 	// SkipMessage explains why an entry of a folder is not read. It is nil for a file that is read.
 	SkipMessage *Message
-
-	// Template marks a file that is neither YAML nor JSON, but from which a tool may render manifests, such as a Jinja template.
-	// It is not validated. The command only notes whether it differs from its version in --old.
-	Template bool
 
 	// Successor is set only for an old file, which is a previous version from --old. It is the path of the file's new version, or
 	// the path that the new version would have if the file is removed. It is empty if that path is unknown.
@@ -58,11 +55,29 @@ func Folder(folder fs.FS, recursive bool, displayPath func(string) string, exclu
 	return l.files, err
 }
 
-// Templates lists the files in a folder that are not manifests, but from which a tool may render manifests.
-func Templates(folder fs.FS, recursive bool, displayPath func(string) string, exclude Exclude) []File {
-	l := folderListing{folder: folder, recursive: recursive, displayPath: displayPath, exclude: exclude, collectsTemplates: true}
-	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports the same error
-	return slices.DeleteFunc(l.files, func(f File) bool { return f.SkipMessage != nil })
+// OtherFiles lists the files in a folder and its subfolders that Folder does not list with the same arguments, except Markdown.
+func OtherFiles(folder fs.FS, recursive bool, displayPath func(string) string, exclude Exclude) (files []File) {
+	l := folderListing{folder: folder, displayPath: displayPath, exclude: exclude}
+	_ = fs.WalkDir(folder, ".", func(name string, entry fs.DirEntry, err error) error {
+		// In a Git worktree or submodule, .git is a file.
+		isSkipped := err != nil || name != "." && (entry.Name() == ".git" || l.excludes(name, entry.IsDir()))
+		if isSkipped && entry != nil && entry.IsDir() {
+			return fs.SkipDir
+		}
+		if isSkipped || isMarkdown(name) || isManifest(name) && (recursive || path.Dir(name) == ".") {
+			return nil
+		}
+		file := File{Name: displayPath(name), Relative: name, Open: func() (io.ReadCloser, error) { return folder.Open(name) }}
+		if mode, err := l.typeOf(name, entry); err == nil && mode.IsRegular() {
+			files = append(files, file)
+		} else if target, err := fs.ReadLink(folder, name); err == nil && !l.excludes(name, mode.IsDir()) {
+			// A link that is not followed changes when its target does, as in Git.
+			file.Open = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(target)), nil }
+			files = append(files, file)
+		}
+		return nil
+	})
+	return files
 }
 
 // folderListing collects the files of a folder.
@@ -71,8 +86,6 @@ type folderListing struct {
 	recursive   bool
 	displayPath func(string) string
 	exclude     Exclude
-	// collectsTemplates makes the listing collect templates instead of manifests.
-	collectsTemplates bool
 
 	files          []File
 	hasExcludedAny bool
@@ -107,13 +120,13 @@ func (l *folderListing) add(name string, entry fs.DirEntry) {
 	switch {
 	case mode.IsDir():
 		l.addLinkedFolder(name)
-	case l.collectsTemplates && !isTemplate(name), !l.collectsTemplates && !isManifest(name), l.excludes(name, false):
+	case !isManifest(name), l.excludes(name, false):
 	case err != nil:
 		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", causeOf(err)), "repair it, or skip it with --exclude")
 	case !mode.IsRegular():
 		l.skip(name, Note, errors.New("it is not a regular file"), "name it with --filename, or skip it with --exclude")
 	default:
-		l.files = append(l.files, File{Name: l.displayPath(name), Relative: name, Template: l.collectsTemplates,
+		l.files = append(l.files, File{Name: l.displayPath(name), Relative: name,
 			Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
 	}
 }
@@ -152,9 +165,6 @@ func isManifest(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(name))
 }
 
-// isTemplate reports whether a file has an extension of Helm, Jinja, Jsonnet, CUE or Terraform. Text templates add a suffix to a
-// manifest's name, as in topic.yaml.j2, whereas the other languages have file types of their own.
-func isTemplate(name string) bool {
-	ending := path.Ext(name)
-	return ending != "" && (slices.Contains(textTemplateSuffixes, ending) || slices.Contains([]string{".jsonnet", ".libsonnet", ".cue", ".tf", ".tfvars"}, ending))
+func isMarkdown(name string) bool {
+	return slices.Contains([]string{".md", ".markdown"}, strings.ToLower(path.Ext(name)))
 }

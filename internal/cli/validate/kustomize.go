@@ -24,8 +24,6 @@ type kustomization struct {
 	Labels                []struct {
 		Pairs map[string]string `json:"pairs"`
 	} `json:"labels"`
-	// fields has all fields, including those that are not evaluated.
-	fields map[string]any
 	// fileName is the base name of the kustomization's file.
 	fileName string
 }

@@ -91,7 +91,8 @@ func TestOversizedPreviousVersionOfAManifestCausesANoteInsteadOfAnError(t *testi
 	t.Parallel()
 	old := "apiVersion: kafka.strimzi.io/v1\n" + strings.Repeat("\n", maxValues)
 	report, err := Run(t.Context(), Request{Files: fileWith("new.yaml", ""), Old: fileWith("old.yaml", old)})
-	if err != nil || len(report.Messages) != 1 || !strings.HasPrefix(report.Messages[0].String(), "note: the old objects in old.yaml:1 exceed the limit on size or object count") {
+	if err != nil || len(report.Messages) != 2 || report.Messages[1].Rule != ruleNotCompared ||
+		!strings.HasPrefix(report.Messages[0].String(), "note: the old objects in old.yaml:1 exceed the limit on size or object count") {
 		t.Errorf("got %v, %v", report, err)
 	}
 }

@@ -35,7 +35,7 @@ func assignOldObjects(manifests []*manifest, olds []fileContent, live liveConten
 		candidates := predecessors(m, byKey[m.objectKey], paths)
 		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // try again, in case the change adds or removes the namespace
 			candidates = predecessors(m, slices.DeleteFunc(slices.Clone(topics[m.name]), func(old *manifest) bool {
-				return old.relativePath != m.relativePath || !mayShareNamespace(old, m)
+				return old.relativePath != m.relativePath && old.successorFile != m.file || !mayShareNamespace(old, m)
 			}), paths)
 		}
 		if len(candidates) == 1 {
@@ -57,13 +57,17 @@ func assignOldObjects(manifests []*manifest, olds []fileContent, live liveConten
 
 // predecessors returns the old manifests that m may be an update of. An environment is a set of files that are applied together,
 // such as overlays/dev or overlays/prod. It is guessed from the names of files and folders, and from objects that are defined
-// twice (see environments.go). The candidates are narrowed down in three steps:
+// twice (see environments.go). If the old version of m's file defines the object, that definition is the result. Otherwise, the
+// candidates are narrowed down in three steps:
 //
 //   - It ignores manifests in other environments, such as dev for a manifest in prod.
 //   - It prefers manifests with the same relative path as m.
 //   - Among those, it prefers the manifests whose full path shares the longest suffix with the path of m.
 func predecessors(m *manifest, olds []*manifest, paths pathTree) []*manifest {
-	var found []*manifest
+	found := slices.DeleteFunc(slices.Clone(olds), func(old *manifest) bool { return old.successorFile != m.file })
+	if len(found) > 0 {
+		return found
+	}
 	best := 0
 	for _, old := range olds {
 		if paths.getOrAddNode(m.relativePath).inOtherEnvironment(paths.getOrAddNode(old.relativePath)) {

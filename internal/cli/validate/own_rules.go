@@ -46,8 +46,8 @@ func OwnRules() []rule.Description {
 			"because the resource is a hook or its replacement is forced. This is a warning."},
 		{Name: ruleOneTimeAnnotation, ChecksPartialManifests: rule.IncludingPatches, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
 			"it, and a GitOps tool restores it, so the request is repeated. This is a warning."},
-		{Name: ruleNotCompared, Summary: "A changed file, such as a patch or Helm values, can affect Kafka resources in a way that the command does not evaluate. " +
-			"Render both revisions, and compare the results. This is a note, and the check needs `--old`."},
+		{Name: ruleNotCompared, Summary: "Files have changed in a way that the command does not compare, such as patches, Helm values or resources of other kinds. " +
+			"Review these files, or render both revisions and compare the results. This is a note, and the check needs `--old`."},
 		{Name: ruleKafkaNotCompared, Summary: "The cluster at `--bootstrap-server` could not be reached, or the user lacks a permission. The manifests " +
 			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
 		{Name: rulePolicySkipped, Summary: "A policy depends on the namespace or the cluster of a topic, and the manifest does not name it. " +

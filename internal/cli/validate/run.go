@@ -23,6 +23,9 @@ type Request struct {
 	// Old are the previous versions of the files. If Old is nil, manifests are checked as updates to the objects in Cluster, or
 	// else as new objects.
 	Old []File
+	// OtherFiles and OldOtherFiles are the remaining files in the folders of Files and Old. They are not validated, and the report
+	// only says which of them have changed.
+	OtherFiles, OldOtherFiles []File
 	// Namespace is the default for objects without a namespace.
 	Namespace string
 	// Cluster is the live Kubernetes cluster, or nil if none is used.
@@ -67,7 +70,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report := &Report{Skipped: map[string]int{}}
 	factsInFiles := map[objectKey]facts.Cluster{}
 	for i, c := range contents {
-		if files[i].SkipMessage == nil && !files[i].Template {
+		if files[i].SkipMessage == nil {
 			report.Files++
 		}
 		manifests = append(manifests, c.manifests...)
@@ -106,7 +109,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnAboutSkippedPolicies(manifests),
 		validateAll(ctx, contents, s, req), removals.messages(s, req))
 	report.Messages = append(report.Messages,
-		slices.Concat(s.policies.suggestExternalClusterFlag(), noteUncomparedFiles(oldRevision, newRevision, removals))...)
+		slices.Concat(s.policies.suggestExternalClusterFlag(), noteUncomparedFiles(ctx, oldRevision, newRevision, req))...)
 	// Each message about a change that deletes records gets the number of these records, as counted in the running Kafka.
 	s.liveKafka.addLostRecordCounts(ctx, report.Messages)
 	if err := interruptionError(ctx); err != nil {

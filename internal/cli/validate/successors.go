@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -29,94 +30,139 @@ var textTemplateSuffixes = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotm
 // file, it sets Successor to the path that the file has, or would have, in the new version. It sets NewVersionNotChecked if the command
 // does not read that path, so that the file must not be reported as removed.
 func (s Scope) FindSuccessors(oldPath string, olds []File) {
-	isSingleFile := !isFolder(oldPath)
-	if isSingleFile {
-		oldPath = filepath.Dir(oldPath)
-	}
-	isRead := map[string]bool{}
+	nameOfReadFile := map[string]string{}
 	for _, f := range s.Files {
-		isRead[absolutePath(f.Name)] = true
+		nameOfReadFile[absolutePath(f.Name)] = f.Name
 	}
-	folder := s.findNewFolder(oldPath, olds)
+	newPath, isOldFolder := s.newPathOf(oldPath), isFolder(oldPath)
+	if !exists(newPath) { // the change removes all of oldPath, so the user could not name its new version
+		s.Paths = append(slices.Clone(s.Paths), newPath)
+	}
+	isIntoFolder := isOldFolder || isFolder(newPath)
 	for i := range olds {
 		f := &olds[i]
-		if folder != "" {
-			f.Successor = filepath.Join(folder, filepath.FromSlash(f.Relative))
-		}
-		switch {
-		case folder == "":
-			// All new manifests come from the standard input. They are assumed to replace a single old file, but not necessarily
-			// a whole folder.
-			f.NewVersionNotChecked = !isSingleFile
-		case isRead[absolutePath(f.Successor)]:
-		case slices.ContainsFunc(textTemplateSuffixes, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) }):
+		if isOldFolder && newPath == Stdin { // the standard input does not necessarily replace a whole folder
 			f.NewVersionNotChecked = true
-		case !isSingleFile:
-			f.NewVersionNotChecked = !s.wouldRead(f.Successor)
-		case len(s.Files) == 1 && len(s.OldPaths) == 1:
-			f.Successor = s.Files[0].Name
+			continue
 		}
+		if f.Successor = filepath.Clean(newPath); isIntoFolder {
+			f.Successor = filepath.Join(newPath, filepath.FromSlash(f.Relative))
+		}
+		if name, isRead := nameOfReadFile[absolutePath(f.Successor)]; isRead {
+			f.Successor = name
+			continue
+		}
+		f.NewVersionNotChecked = isOldFolder && !s.wouldRead(f.Successor) ||
+			slices.ContainsFunc(textTemplateSuffixes, func(ending string) bool { return s.existsOutsideOldPaths(f.Successor + ending) })
 	}
 }
 
-// findNewFolder returns the folder that is the new version of an old folder. It may be above, below or next to the folders in
-// Paths, as with -f topics/shop --old .old/topics. The best candidate shares the longest path suffix with the old folder. In a
-// tie, a candidate wins if it has the old folder's name and is within Paths. After that, the candidate with the most files in
-// common wins.
-func (s Scope) findNewFolder(oldFolder string, olds []File) (best string) {
-	var bestRank []int
-	for _, candidate := range s.candidateFolders(oldFolder) {
-		commonFiles := 0
-		for _, f := range olds {
-			if s.existsOutsideOldPaths(filepath.Join(candidate, filepath.FromSlash(f.Relative))) {
-				commonFiles++
-			}
+// newPathOf returns the path of the new version of one of OldPaths. That is its partner in Paths. An old path has no partner only
+// if the user has named more paths on one side than on the other. Its new version is then the first of these:
+//
+//   - The same part of a named folder, or the folder around the named parts, as with -f a -f b --old .old.
+//   - The same place beside the new version of another old path, as b is with -f a --old .old/a --old .old/b.
+//   - The first of Paths that has no partner, and is a folder if the old path is one.
+func (s Scope) newPathOf(oldPath string) string {
+	partners, unpaired := s.pairPaths()
+	if partner, ok := partners[oldPath]; ok {
+		if partner == Stdin || isFolder(oldPath) == isFolder(partner) {
+			return partner
 		}
-		suffixLength, sameNameWithinPaths := commonSuffixLength(absolutePath(candidate), absolutePath(oldFolder)), 0
-		if suffixLength > 0 && slices.ContainsFunc(s.Paths, func(path string) bool { return Within(candidate, path) }) {
-			sameNameWithinPaths = 1
+		return cmp.Or(nestedMatch(oldPath, partner), folderOf(partner))
+	}
+	for _, other := range slices.Concat([]string{oldPath}, s.OldPaths) {
+		match := partners[other]
+		for _, path := range unpaired {
+			match = cmp.Or(match, nestedMatch(other, path))
 		}
-		if rank := []int{suffixLength, sameNameWithinPaths, commonFiles}; slices.Compare(rank, bestRank) > 0 {
-			best, bestRank = candidate, rank
+		offset, err := filepath.Rel(absolutePath(other), absolutePath(oldPath))
+		if path := filepath.Join(match, offset); err == nil && match != "" && match != Stdin && !Within(path, oldPath) {
+			return path
+		}
+	}
+	candidates := slices.Concat(unpaired, s.Paths)
+	if i := slices.IndexFunc(candidates, func(path string) bool { return isFolder(path) == isFolder(oldPath) }); i >= 0 {
+		return candidates[i]
+	}
+	return folderOf(candidates[0])
+}
+
+// folderOf returns the folder of a file. It returns a folder or Stdin unchanged.
+func folderOf(path string) string {
+	if path == Stdin || isFolder(path) {
+		return path
+	}
+	return filepath.Dir(path)
+}
+
+// pairPaths returns the partner in Paths for each of OldPaths that has one, and the rest of Paths. Paths that end with the same
+// names are partners in any order. The remaining paths are paired in the order given, if both sides have equally many. One old
+// path and one new path are therefore always partners.
+func (s Scope) pairPaths() (partners map[string]string, unpaired []string) {
+	partners, unpaired = map[string]string{}, slices.Clone(s.Paths)
+	var unpairedOld []string
+	for _, old := range s.OldPaths {
+		if path := namesake(old, s.Paths); path != "" && namesake(path, s.OldPaths) == old {
+			partners[old], unpaired = path, slices.DeleteFunc(unpaired, func(p string) bool { return p == path })
+		} else {
+			unpairedOld = append(unpairedOld, old)
+		}
+	}
+	if len(unpairedOld) != len(unpaired) {
+		return partners, unpaired
+	}
+	for i, old := range unpairedOld {
+		partners[old] = unpaired[i]
+	}
+	return partners, nil
+}
+
+// namesake returns the candidate that shares the longest suffix with a path. It returns "" if there is none, or in a tie.
+func namesake(path string, candidates []string) (best string) {
+	longest := 0
+	for _, candidate := range candidates {
+		if n := commonSuffixLength(absolutePath(path), absolutePath(candidate)); n > longest {
+			best, longest = candidate, n
+		} else if n == longest && candidate != best {
+			best = ""
 		}
 	}
 	return best
 }
 
-// candidateFolders returns the folders that may be the new version of oldFolder:
-//
-//   - The folders in Paths, and their ancestors.
-//   - Their subfolders that repeat the end of oldFolder's path, such as ./topics for the old folder .old/topics.
-func (s Scope) candidateFolders(oldFolder string) []string {
-	names := strings.Split(absolutePath(oldFolder), string(filepath.Separator))
-	var found []string
-	visited := map[string]bool{}
-	for _, folder := range s.Paths {
-		if folder == Stdin {
-			continue
-		}
-		if !isFolder(folder) {
-			folder = filepath.Dir(folder)
-		}
-		for ; !visited[absolutePath(folder)]; folder = filepath.Join(folder, "..") {
-			visited[absolutePath(folder)] = true
-			found = append(found, folder)
-			for i := range names {
-				if below := filepath.Join(folder, filepath.Join(names[i:]...)); isFolder(below) && !Within(below, oldFolder) &&
-					s.existsOutsideOldPaths(below) {
-					found = append(found, below)
-				}
-			}
+// nestedMatch returns the new version of oldPath if one of two paths names a part of the other, and "" otherwise. For the old
+// folder .old/topics, which contains shop/a.yaml, and the new file topics/shop/a.yaml, the result is topics.
+func nestedMatch(oldPath, newPath string) string {
+	if tail := longestTailIn(oldPath, newPath); tail != "" {
+		return filepath.Join(newPath, strings.Repeat("../", 1+strings.Count(tail, string(filepath.Separator))))
+	}
+	if tail := longestTailIn(newPath, oldPath); tail != "" {
+		return filepath.Join(newPath, tail)
+	}
+	return ""
+}
+
+// longestTailIn returns the longest suffix of a path under which a folder has another file or folder, or "" if there is none.
+func longestTailIn(folder, path string) string {
+	names := strings.Split(absolutePath(path), string(filepath.Separator))
+	for i := 1; i < len(names); i++ {
+		tail := filepath.Join(names[i:]...)
+		if below := filepath.Join(folder, tail); exists(below) && !Within(below, path) {
+			return tail
 		}
 	}
-	return found
+	return ""
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
 }
 
 // existsOutsideOldPaths reports whether a path exists and is outside of OldPaths.
 func (s Scope) existsOutsideOldPaths(path string) bool {
-	_, err := os.Lstat(path)
-	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) &&
-		!slices.ContainsFunc(s.OldPaths, func(old string) bool { return Within(path, old) })
+	return exists(path) && !slices.ContainsFunc(s.OldPaths, func(old string) bool { return Within(path, old) })
 }
 
 // wouldRead reports whether a file would be read if it existed.
