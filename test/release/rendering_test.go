@@ -61,7 +61,7 @@ func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustom
 		"a patch shortens the retention": {
 			change:    files{"overlays/prod/kustomization.yaml": overlay(patch("orders", shorter))},
 			want:      []string{"warning topic-retention-shorter prod/overlay orders"},
-			wantInLog: strings.Join(strings.Fields(guideBlock(t, "text")), " "),
+			wantInLog: strings.Join(strings.Fields(guideBlock(t, "Reading the findings", "text")), " "),
 		},
 		"a patch shortens the retention of a protected topic": {
 			before:   files{"base/orders.yaml": protected},
@@ -114,7 +114,7 @@ func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustom
 	annotation := regexp.MustCompile(`(?m)^::(\w+) title=sluice%3A ([\w-]+)::(environments/(\w+/\w+)/all.yaml: KafkaTopic/(\w+): )`)
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			job := runWorkflow(t, pullRequest(t, tc.before, tc.change, tc.meanwhile))
+			job := runWorkflow(t, "Rendering both revisions", pullRequest(t, tc.before, tc.change, tc.meanwhile))
 			var got []string
 			for _, m := range annotation.FindAllStringSubmatch(job.log, -1) {
 				got = append(got, strings.Join([]string{m[1], m[2], m[4], m[5]}, " "))
@@ -129,6 +129,21 @@ func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustom
 				t.Errorf("the summary after exit code %d:\n%s", job.code, job.summary)
 			}
 		})
+	}
+}
+
+func TestDocumentedGitHubWorkflowForPlainManifestsReportsOnlyTheChangesOfThePullRequest(t *testing.T) {
+	origin := pullRequest(t, files{"topics/orders.yaml": namedTopic("orders"), "topics/ledger.yaml": namedTopic("ledger")},
+		files{"topics/ledger.yaml": "", "topics/deploy.sh": "true"}, files{"topics/carts.yaml": namedTopic("carts")})
+	// The job runs again after the target branch has gained another topic.
+	shell(t, origin, "git switch -q -c merge && git branch -q -f main HEAD^1 && git switch -q main")
+	write(t, origin, files{"topics/views.yaml": namedTopic("views")})
+	shell(t, origin, "git add -A && git commit -q -m later && git switch -q merge")
+
+	job := runWorkflow(t, "Plain manifests", origin)
+	wantContains(t, job.log, "::warning file=topics/ledger.yaml,", "1 file were not compared, or only in part (topics/deploy.sh)")
+	if job.code != 0 || strings.Count("\n"+job.log, "\n::") != 2 {
+		t.Errorf("want one warning, one note and exit code 0, got %d:\n%s", job.code, job.log)
 	}
 }
 
@@ -190,12 +205,13 @@ func useRenderers(t *testing.T) {
 	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
-// guideBlock returns the first block of code in a language in the guide.
-func guideBlock(t *testing.T, language string) string {
-	_, rest, _ := strings.Cut(read(t, repository, "docs/guides/pull-requests.md"), "```"+language+"\n")
+// guideBlock returns the first block of code in a language below a heading of the guide.
+func guideBlock(t *testing.T, heading, language string) string {
+	_, section, _ := strings.Cut(read(t, repository, "docs/guides/pull-requests.md"), "# "+heading+"\n")
+	_, rest, _ := strings.Cut(section, "```"+language+"\n")
 	block, _, found := strings.Cut(rest, "```")
 	if !found {
-		t.Fatalf("the guide has no %s block", language)
+		t.Fatalf("the guide has no %s block below %q", language, heading)
 	}
 	return block
 }
@@ -234,8 +250,8 @@ type job struct {
 	code              int
 }
 
-// runWorkflow runs the steps of the guide's first workflow, until one fails.
-func runWorkflow(t *testing.T, origin string) job {
+// runWorkflow runs the steps of the workflow below a heading of the guide, until one fails.
+func runWorkflow(t *testing.T, heading, origin string) job {
 	var workflow struct {
 		Jobs map[string]struct {
 			Steps []struct {
@@ -244,7 +260,7 @@ func runWorkflow(t *testing.T, origin string) job {
 			}
 		}
 	}
-	must(t, yaml.Unmarshal([]byte(guideBlock(t, "yaml")), &workflow))
+	must(t, yaml.Unmarshal([]byte(guideBlock(t, heading, "yaml")), &workflow))
 	j := job{dir: t.TempDir()}
 	for _, step := range workflow.Jobs["validate"].Steps {
 		with := inputs{}
