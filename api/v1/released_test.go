@@ -24,6 +24,10 @@ func TestCustomResourcesStoredByEarlierSluiceReleasesDecodeWithoutLosingFields(t
 	for _, file := range []string{"external-tls-cluster.jsonl", "node-port-cluster.jsonl", "not-opted-in-cluster.jsonl"} {
 		wantNoFieldLost[apiv1.Kafka](t, stored.Fourth, file)
 	}
+	for _, file := range []string{"node-port-cluster.jsonl", "load-balancer-cluster.jsonl", "upgraded-load-balancer-cluster.jsonl"} {
+		wantNoFieldLost[apiv1.Kafka](t, stored.Fifth, file)
+		wantNoFieldLost[apiv1.KafkaNodePool](t, stored.Fifth, file)
+	}
 }
 
 func wantNoFieldLost[T any](t *testing.T, release stored.Release, file string) {

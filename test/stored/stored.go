@@ -24,6 +24,7 @@ const (
 	Second Release = "db6c007b"
 	Third  Release = "e3a5ccdb" // 0.2.0
 	Fourth Release = "6336a551" // 0.3.0
+	Fifth  Release = "cba9ef12" // 0.4.0
 )
 
 //go:embed testdata

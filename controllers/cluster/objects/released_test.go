@@ -194,6 +194,59 @@ func TestSluiceUpgradeLeavesExistingLoadBalancersUnchanged(t *testing.T) {
 	}
 }
 
+// Release 0.4.0 records the types of a broker's addresses, and whether a listener or a template takes precedence. If either
+// annotation were misread, the plan would write a ConfigMap or a Service again, and could make a load balancer public.
+func TestSluiceUpgradeKeepsTheRecordedAddressTypesAndServicePrecedence(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]struct{ addressTypes, precedence string }{
+		"node-port-cluster.jsonl":              {"InternalIP/IPv4", ""},
+		"load-balancer-cluster.jsonl":          {"LoadBalancer", "out=template"},
+		"upgraded-load-balancer-cluster.jsonl": {"LoadBalancer", "out=listener"},
+	} {
+		t.Run(file, func(t *testing.T) {
+			s := readReleased(t, stored.Fifth, file)
+			if got := s.ConfigMaps["c-brokers-0"].Annotations[apiv1.AnnotationAddressTypes]; got != want.addressTypes {
+				t.Errorf("the address types are %q, want %q", got, want.addressTypes)
+			}
+			if got := s.Services["c-kafka-brokers"].Annotations[apiv1.AnnotationPrecedence]; got != want.precedence {
+				t.Errorf("the precedence is %q, want %q", got, want.precedence)
+			}
+			p, changes := decideReleased(t, s)
+			if p.NeedsRestart(s) {
+				t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
+			}
+			for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Cluster, changes.External, changes.Kept)...) {
+				t.Errorf("%s %T %s: %s", c.Verb, c.Object, c.Object.GetName(), c.Reason)
+			}
+		})
+	}
+}
+
+// The headless Service is the only record of the precedence once the Services of a listener are deleted.
+func TestLoadBalancersOfAnEarlierReleaseAreRecreatedWithTheSameScheme(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]string{"load-balancer-cluster.jsonl": "public", "upgraded-load-balancer-cluster.jsonl": "internal"} {
+		t.Run(file, func(t *testing.T) {
+			s := readReleased(t, stored.Fifth, file)
+			wantSchemes := map[string]string{"c-kafka-out-bootstrap": want, "c-brokers-out-0": want, "c-brokers-out-1": want}
+			for name := range wantSchemes {
+				delete(s.Services, name)
+			}
+			changes, err := plan.Decide(s, observed.Cluster{}, plan.Evidence{}, plan.Options{OperatorNamespace: "sluice"}).Changes(s)
+			if err != nil {
+				t.Fatal(err)
+			}
+			schemes := map[string]string{}
+			for _, c := range changes.External {
+				schemes[c.Object.GetName()] = c.Object.GetAnnotations()["example.com/scheme"]
+			}
+			if !maps.Equal(schemes, wantSchemes) {
+				t.Errorf("the Services get the schemes %v, want %v", schemes, wantSchemes)
+			}
+		})
+	}
+}
+
 // The revision stays the same, so neither an upgrade nor a rollback restarts a pod for the default anti-affinity.
 func TestPodOfAnEarlierReleaseGetsAntiAffinityWhenItIsRecreated(t *testing.T) {
 	t.Parallel()
@@ -283,6 +336,7 @@ func TestControllerRevisionsOfEarlierReleasesAreDecodedCompletely(t *testing.T) 
 	}{
 		{stored.Second, "cluster.jsonl"}, {stored.Second, "plain-cluster.jsonl"},
 		{stored.Fourth, "external-tls-cluster.jsonl"}, {stored.Fourth, "node-port-cluster.jsonl"},
+		{stored.Fifth, "node-port-cluster.jsonl"}, {stored.Fifth, "load-balancer-cluster.jsonl"},
 	} {
 		pods := stored.Objects[corev1.Pod](t, from.release, from.file)
 		for _, r := range stored.Objects[appsv1.ControllerRevision](t, from.release, from.file) {

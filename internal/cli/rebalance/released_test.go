@@ -86,3 +86,39 @@ func TestRollbackFileFromAnOlderSluiceVersionRestoresLogDirectories(t *testing.T
 	w.ends(w.givenByRelease("rollback-log-dirs.json"), nil, stepsShow)
 	w.hasLayout(before)
 }
+
+func TestPlanFromAnOlderSluiceVersionCancelsTheReassignmentThatItReplaces(t *testing.T) {
+	w := newWorld(t)
+	w.crawl([]int32{0, 1}, []int32{0, 3}, "0:3")
+	w.ends(w.given(string(stored.Fifth.File(t, "replacing-plan.json"))), nil, "Canceling 1 reassignment", emptied)
+	w.hasAssignment("big", []int32{0, 1})
+	w.atRest()
+}
+
+func TestPlanFromAnOlderSluiceVersionChangesTheReplicationFactor(t *testing.T) {
+	w := releasedWorld(t)
+	opts := w.given(string(stored.Fifth.File(t, "replication-factor-plan.json")))
+	w.ends(opts, nil, factorChanged)
+	w.shows(opts)
+	w.hasFactor("orders", 3)
+	w.hasFactor("clicks", 2)
+}
+
+func TestReplicationFactorChangeStartedByAnOlderSluiceVersionCanBeFinishedAndRolledBack(t *testing.T) {
+	const rollbackName = "sluice-rollback-simulated-cluster-1234-20260504T030201.000Z.json"
+	w := releasedWorld(t)
+	before, rollback := w.assignment("orders"), filepath.Join(filepath.Dir(w.file), rollbackName)
+	for path, file := range map[string]string{w.file: "replication-factor.plan", rollback: rollbackName} {
+		if err := os.WriteFile(path, stored.Fifth.File(t, file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.fails(factorChange(4, "ord.*"), "change the replication factor of topics ord.* to 3")
+	w.ends(factorChange(3, "ord.*"), nil, "Continuing", factorChanged)
+	w.hasFactor("orders", 3)
+	if w.rollback() != rollback {
+		t.Errorf("the rollback file is %s, want %s", w.rollback(), rollback)
+	}
+	w.ends(executing(rollback), nil)
+	w.hasAssignment("orders", before...)
+}

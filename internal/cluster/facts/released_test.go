@@ -32,3 +32,46 @@ func TestBrokerStateConfigMapsOfOlderOperatorVersionsAreDecodedCompletely(t *tes
 		}
 	}
 }
+
+func TestDisksRacksAndExpiryOfOlderOperatorVersionsAreDecodedCompletely(t *testing.T) {
+	ofSluice := func(id int32, rack string, rackBound int64) facts.Broker {
+		return facts.Broker{
+			ID: id, Rack: rack, Replicas: new(int64(2)), RackBoundReplicas: rackBound, Cordoned: new(false),
+			Volumes: []facts.Volume{{Replicas: 2, Bytes: 200e6, Capacity: 1e9, Used: 250e6}},
+		}
+	}
+	ofStrimzi := func(id int32, rack string, replicas int64) facts.Broker {
+		return facts.Broker{
+			ID: id, Rack: rack, Replicas: &replicas, RackBoundReplicas: replicas,
+			Volumes: []facts.Volume{{ID: 4, Replicas: replicas, Bytes: replicas * 2e9, Capacity: 100e9, Used: replicas * 2e9}},
+		}
+	}
+	for file, tc := range map[string]struct {
+		cluster string
+		want    facts.Cluster
+	}{
+		"facts.jsonl": {"c", facts.Cluster{
+			ObservedAt:    time.Date(2026, 1, 2, 3, 4, 30, 0, time.UTC),
+			Brokers:       []facts.Broker{ofSluice(0, "zone-0", 1), ofSluice(1, "zone-1", 2), ofSluice(2, "zone-0", 1)},
+			HighestFactor: &facts.TopicFactor{Topic: "data", Factor: 2},
+		}},
+		"strimzi-facts.jsonl": {"my-cluster", facts.Cluster{
+			ObservedAt:    time.Date(2026, 12, 31, 4, 54, 40, 0, time.UTC),
+			ExpiresAt:     new(time.Date(2026, 12, 31, 5, 9, 40, 0, time.UTC)),
+			Brokers:       []facts.Broker{ofStrimzi(0, "zone-0", 2), ofStrimzi(1, "zone-1", 3), ofStrimzi(2, "zone-0", 1)},
+			HighestFactor: &facts.TopicFactor{Topic: "orders", Factor: 2},
+		}},
+	} {
+		t.Run(file, func(t *testing.T) {
+			cm := stored.Objects[corev1.ConfigMap](t, stored.Fifth, file)[0]
+			if cm.Name != facts.Name(tc.cluster) || !cmp.Equal(cm.Labels, facts.Labels(tc.cluster)) {
+				t.Errorf("ConfigMap %s with the labels %v is not found", cm.Name, cm.Labels)
+			}
+			got, err := facts.Decode(cm)
+			if diff := cmp.Diff(tc.want, got); err != nil || diff != "" {
+				t.Errorf("%v (-want +got):\n%s", err, diff)
+			}
+			stored.WantKept(t, []byte(cm.Data[facts.Key]), got)
+		})
+	}
+}

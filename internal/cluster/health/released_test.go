@@ -30,3 +30,34 @@ func TestHealthConfigMapOfAnOlderOperatorVersionIsParsedCompletely(t *testing.T)
 		t.Errorf("(-stored +written again):\n%s", diff)
 	}
 }
+
+func TestQuorumProblemsRecordedByAnOlderOperatorVersionAreParsedCompletely(t *testing.T) {
+	at := func(minute, second int) time.Time { return time.Date(2026, 12, 31, 4, minute, second, 0, time.UTC) }
+	for file, want := range map[string]health.Record{
+		"health-controller-behind.jsonl": {State: health.Degraded, Since: at(57, 51), Problems: []health.Problem{
+			{
+				Kind: health.ControllersBehind, Brokers: []int32{2}, Since: at(57, 51),
+				Message: "Down or behind the active controller: controller 2. The quorum needs 2 of its 3 voters",
+			},
+			{
+				Kind: health.DependsOnOneMachine, Brokers: []int32{0, 1}, Since: at(54, 46),
+				Message: "Without machine node-a (Kafka nodes 0, 1), the controllers would lose their quorum, and 2 partitions (orders-0, orders-1) would be offline",
+			},
+		}},
+		"health-no-controller.jsonl": {State: health.Unavailable, Since: at(54, 51), Problems: []health.Problem{{
+			Kind: health.NoActiveController, Since: at(54, 51),
+			Message: "Brokers answer, but no active controller does. No leader can be elected, so the partitions of a broker that fails stay unavailable",
+		}}},
+	} {
+		t.Run(file, func(t *testing.T) {
+			cm := stored.Objects[corev1.ConfigMap](t, stored.Fifth, file)[0]
+			got, err := health.ParseRecord(cm.Data)
+			if diff := cmp.Diff(want, got); err != nil || diff != "" {
+				t.Fatalf("%v (-want +got):\n%s", err, diff)
+			}
+			if diff := cmp.Diff(cm.Data, got.Data(nil)); diff != "" {
+				t.Errorf("(-stored +written again):\n%s", diff)
+			}
+		})
+	}
+}
