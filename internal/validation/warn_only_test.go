@@ -22,7 +22,7 @@ const (
 		pool-metadata-log-moves pool-metadata-volume-duplicate pool-node-ids-unreadable pool-pod-names-taken pool-pod-security
 		pool-protected-deletion pool-replicas-negative pool-role-missing pool-role-unknown pool-storage-type-changed
 		pool-storage-type-unknown pool-volume-holds-replicas pool-volume-id-duplicate pool-volumes-replaced pvc-protected-deletion
-		topic-duplicate topic-protected-change topic-protected-deletion topic-renamed`
+		topic-deletion-with-kafka topic-duplicate topic-protected-change topic-protected-deletion topic-renamed`
 	waivedRules = `
 		bridge-http client-authentication client-name client-option-value client-volume connect-build connect-plugin connect-version
 		connector-class field-combination field-required field-type field-value join-mount-of-no-volume join-pools-rejected

@@ -125,6 +125,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		events     = "events.k8s.io/events: create patch"
 		lease      = "coordination.k8s.io/leases: create"
 		ownLease   = "coordination.k8s.io/leases[sluice-leader]: get update"
+		refusals   = "coordination.k8s.io/leases[sluice-refused-deletions]: get update"
 		said       = "/events: create"
 		secret     = "/secrets: create"
 		kafkas     = "kafka.strimzi.io/kafkas: get list watch"
@@ -171,12 +172,12 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		"as it comes": {
 			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
-			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
+			[]string{lease, ownLease, said, copying, refusals, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"with cert-manager": {
 			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
-			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch"},
+			[]string{lease, ownLease, said, copying, refusals, "/secrets[sluice-serving-cert]: get list watch"},
 		},
 		"without webhooks": {
 			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates, []string{moves, moved, tokens, access}),
@@ -188,7 +189,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		},
 		"for topics": {
 			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, events, others, rebalances, published, bundles, tokens, access},
-			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
+			[]string{lease, ownLease, said, copying, refusals, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"for rebalances": {
 			[]string{service, events, moves, moved, proposals, pools, kafkas, podSets, brokers, tokens, access},
@@ -204,11 +205,11 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		},
 		withoutCRDRights: {
 			[]string{topics, others, rebalances, published, bundles},
-			[]string{lease, ownLease, said, "/secrets[sluice-serving-cert]: get list watch update", secret},
+			[]string{lease, ownLease, said, refusals, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"for admission alone": {
 			[]string{topics, others, rebalances, published, bundles},
-			[]string{lease, ownLease, said, "/secrets[sluice-serving-cert]: get list watch update", secret},
+			[]string{lease, ownLease, said, refusals, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 	}
 	for name, tc := range tests {

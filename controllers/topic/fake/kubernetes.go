@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,7 +54,7 @@ func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	k := &Kubernetes{T: t, Schema: &Schema{Fields: []string{"partitions", "replicas"}}}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(apiv1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(apiv1.AddToScheme(scheme), corev1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	k.Client = fakeclient.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&apiv1.KafkaTopic{}).WithReturnManagedFields().

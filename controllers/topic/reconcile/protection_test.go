@@ -213,3 +213,65 @@ func TestChangeThatDeletesRecordsCausesAnEventUnlessKafkaRefusesIt(t *testing.T)
 		})
 	}
 }
+
+func TestProtectedTopicInheritsADefaultOnlyOnceItsKafkaIsReady(t *testing.T) {
+	for name, route := range map[string]func(*env){"beside the Kafka": ofAKafka, "through an entry": throughAnEntry} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnv(t, route)
+			resource := fake.Kafka("east", func(k *apiv1.Kafka) {
+				k.Generation, k.Status.ObservedGeneration = 2, 1
+				k.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}
+			})
+			e.CreateObject(resource)
+			e.Create(aTopic("orders", protected, config("retention.ms", threeDays)), aTopic("clicks", config("retention.ms", threeDays)))
+			e.settle()
+			e.Change("orders", withoutConfig)
+			e.Change("clicks", withoutConfig)
+			e.settle()
+			e.WantReason("orders", apiv1.ReasonConfigHeldBack)
+			e.wantOptions("orders", map[string]string{"retention.ms": threeDays})
+			e.wantOptions("clicks", nil)
+
+			resource.Status.ObservedGeneration = 2
+			if err := e.Client.Update(e.ctx, resource); err != nil {
+				t.Fatal(err)
+			}
+			e.elapse(time.Minute) // shorter than the resync interval
+			e.WantReady("orders")
+			e.wantOptions("orders", nil)
+		})
+	}
+}
+
+func TestTopicOfAProtectedResourceSurvivesTheDeletionOfItsNamespace(t *testing.T) {
+	e := newEnv(t)
+	e.Create(aTopic("orders", protected))
+	e.settle()
+	e.Delete("orders") // as the namespace controller does, without admission
+	e.turn()
+	if e.wantTopic("orders", true); e.Exists("orders") {
+		t.Error("the resource still exists")
+	}
+}
+
+func TestUnmanagedResourceInAnotherNamespaceProtectsATopic(t *testing.T) {
+	e := newEnv(t, func(e *env) { e.cluster.Namespaces = []string{"ns", "audit"} })
+	e.Create(aTopic("orders"), aTopic("orders", protected, annotation(apiv1.AnnotationManaged, "false"), func(kt *apiv1.KafkaTopic) {
+		kt.Namespace, kt.UID = "audit", "uid-audit"
+	}))
+	e.settle()
+	e.Delete("orders")
+	e.turn()
+	e.wantTopic("orders", true)
+}
+
+func TestResettingRetentionToAShorterDefaultCausesAnEvent(t *testing.T) {
+	e := newEnv(t)
+	e.Create(aTopic("orders", config("retention.ms", thirtyDays)))
+	e.settle()
+	e.Change("orders", withoutConfig)
+	e.settle()
+	if e.CountEvents("ConfigDeletesRecords") != 1 {
+		t.Errorf("Events: %q", e.Events)
+	}
+}

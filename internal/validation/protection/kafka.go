@@ -54,6 +54,9 @@ func checkProtectionLifted(u update) []rule.Finding {
 		return nil
 	}
 	if sameSpec(u.kafka, u.old) {
+		if len(CheckAnnotation(u.kafka)) > 0 {
+			return nil // that warning already says that the cluster is not protected
+		}
 		return []rule.Finding{{Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), Message: "this change lifts the protection, so the " +
 			"cluster and its disks can be deleted: if that is not intended, set the annotation to " + apiv1.DeletionPolicyProtect + " again"}}
 	}

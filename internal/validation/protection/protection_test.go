@@ -156,10 +156,20 @@ func TestPVCOfAProtectedKafkaCannotBeDeletedWhileItsNodeUsesIt(t *testing.T) {
 
 func TestNamespaceDeletionIsRefusedOnlyIfItContainsAProtectedKafka(t *testing.T) {
 	t.Parallel()
-	for metadata, want := range map[string]string{protect: "namespace-protected-deletion", protect + ", namespace: other": "", "": ""} {
+	for metadata, want := range map[string]string{protect: "namespace-protected-deletion", protect + ", namespace: other": "warning", "": "warning"} {
 		related := rule.Related{Kafkas: []apiv1.Kafka{*kafka(metadata)}, AllTopics: topics(protect), Pools: []apiv1.KafkaNodePool{pool("", "replicas: 1, roles: [broker], "+deletedDisk, "")}}
 		if got := verdict(t, validation.ValidateDeletion(ofKubernetes(protection.KindNamespace, "kafka", ""), related)); got != want {
 			t.Errorf("with a Kafka that has %q: got %q, want %q", metadata, got, want)
+		}
+	}
+}
+
+func TestObsoleteMirrorMakerCRDCanBeDeletedBesideAProtectedKafka(t *testing.T) {
+	t.Parallel()
+	for plural, want := range map[string]string{"kafkamirrormakers": "", "kafkamirrormaker2s": "crd-protected-deletion"} {
+		crd := ofKubernetes(protection.KindCRD, plural+"."+apiv1.Group, "")
+		if got := verdict(t, validation.ValidateDeletion(crd, rule.Related{Kafkas: []apiv1.Kafka{*kafka(protect)}})); got != want {
+			t.Errorf("%s: got %q, want %q", plural, got, want)
 		}
 	}
 }
@@ -197,15 +207,15 @@ func TestRemovingDeletionProtectionTogetherWithASpecChangeIsRefused(t *testing.T
 	const spec, changed = "spec: {kafka: {config: {num.partitions: 3}}}", "spec: {kafka: {config: {num.partitions: 6}}}"
 	old := object[apiv1.Kafka]("c", protect, spec)
 	for name, tc := range map[string]struct{ metadata, spec, want string }{
-		"removing the annotation":            {"", spec, ""},
-		"removing it with new labels":        {"labels: {helm.sh/chart: v2}", spec, ""},
+		"removing the annotation":            {"", spec, "warning"},
+		"removing it with new labels":        {"labels: {helm.sh/chart: v2}", spec, "warning"},
 		"changing the spec":                  {protect, changed, ""},
 		"removing it with another spec":      {"", changed, "kafka-protection-lifted"},
 		"misspelling it with another spec":   {"annotations: {sluice.dev/deletion-policy: protected}", changed, "kafka-protection-lifted"},
 		"misspelling it":                     {"annotations: {sluice.dev/deletion-policy: protected}", spec, "warning"},
 		"capitalizing it with another spec":  {"annotations: {sluice.dev/deletion-policy: Protect}", changed, ""},
 		"writing retain, as for a topic":     {"annotations: {sluice.dev/deletion-policy: retain}", spec, "warning"},
-		"writing delete, which is a default": {"annotations: {sluice.dev/deletion-policy: delete}", spec, ""},
+		"writing delete, which is a default": {"annotations: {sluice.dev/deletion-policy: delete}", spec, "warning"},
 	} {
 		result, _ := validation.WarnOnly(validation.Validate(new(object[apiv1.Kafka]("c", tc.metadata, tc.spec)), &old, rule.Related{}, rule.Options{}))
 		if got := verdict(t, result); got != tc.want {
