@@ -277,8 +277,8 @@ test-assets: $(GOTESTSUM) build
 test-integration: test-assets ## Run all tests on a real API server and a real Kafka
 	$(ON_REAL_PARTS) ./test/integration $(TEST_SUPPORT)
 
-# The chart and the operator that the test of helm upgrade starts from: the last release, 0.3.0. Those before it are e3a5ccdb, db6c007b and 9f52076c.
-UPGRADE_FROM ?= 6336a551
+# The chart and the operator that the test of helm upgrade starts from: the last release, 0.4.0. Those before it are 6336a551, e3a5ccdb, db6c007b and 9f52076c.
+UPGRADE_FROM ?= cba9ef12
 .PHONY: previous
 previous:
 	@rm -rf out/previous && mkdir -p out/previous/source

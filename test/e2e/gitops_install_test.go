@@ -61,7 +61,8 @@ func (g *gitOps) createsCluster() {
 	g.files["kafka/cluster"] = edit(kafkaManifest(g.t, k), protection)
 	g.files["kafka/brokers"] = edit(newPool("brokers", 4, apiv1.RoleBroker), protection)
 	g.files["kafka/controllers"] = edit(newPool("controllers", 1, apiv1.RoleController), protection)
-	// Pools do not take this annotation, and the Kafka gets it after the upgrade, because 0.3.0 cannot protect a cluster.
+	// Pools do not take this annotation. The Kafka gets it after the upgrade, because UPGRADE_FROM may name a release before 0.4.0,
+	// which cannot protect a cluster.
 	for _, manifest := range g.files {
 		edit(manifest, annotations("sluice.dev/deletion-policy: null"))
 	}

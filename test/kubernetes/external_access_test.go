@@ -28,8 +28,8 @@ func TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges(t *testing.
 	assignAddresses(t, map[string]int{"c-kafka-balanced-bootstrap": 1, "c-brokers-balanced-100": 100, "c-brokers-balanced-101": 101, "c-brokers-balanced-102": 102})
 	awaitReady(t)
 	opened := externalSettings(t)
-	if !strings.Contains(opened, `"example.com/scheme":"listener"`) {
-		t.Fatalf("the last release has not applied the listener's annotation:\n%s", opened)
+	if !strings.Contains(opened, `"example.com/scheme":"template"`) {
+		t.Fatalf("the last release has not applied the template's annotation:\n%s", opened)
 	}
 	upgrade(t)
 	if now := externalSettings(t); now != opened {
@@ -93,7 +93,7 @@ func scaleUpAndDown(t *testing.T) {
 	before := externalServices(t)
 	run(t, "kubectl annotate kafkanodepool brokers --overwrite 'strimzi.io/next-node-ids=[103]'; kubectl scale kafkanodepool brokers --replicas 4")
 	assignAddresses(t, map[string]int{"c-brokers-balanced-103": 103})
-	if scheme := run(t, `kubectl get service c-brokers-balanced-103 -o 'jsonpath={.metadata.annotations.example\.com/scheme}'`); scheme != "listener" {
+	if scheme := run(t, `kubectl get service c-brokers-balanced-103 -o 'jsonpath={.metadata.annotations.example\.com/scheme}'`); scheme != "template" {
 		t.Errorf("the new broker's load balancer has the scheme %q, unlike those of the other brokers", scheme)
 	}
 	for _, listener := range []string{"outside", "balanced"} {
