@@ -41,8 +41,8 @@ func (h *handler) handleDeletion(ctx context.Context, req admission.Request, raw
 	switch {
 	case err == nil, len(result.Refusals) > 0:
 		resp := h.respond(req, object.GetName(), result)
-		if kafka, isKafka := object.(*apiv1.Kafka); isKafka && !resp.Allowed {
-			return resp.WithWarnings(h.holdTopics(ctx, req, kafka)...)
+		if !resp.Allowed {
+			return resp.WithWarnings(h.holdTopics(ctx, req, object)...)
 		}
 		return resp
 	case h.kind == apiv1.KindKafkaNodePool, errors.Is(err, errHoldUnknown):

@@ -15,24 +15,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
 // This file holds the topics of a Kafka whose deletion was refused. Package deletionhold explains why.
 
-// holdTopics records that the deletion of a Kafka is being refused, and returns a warning if that fails.
-func (h *handler) holdTopics(ctx context.Context, req admission.Request, kafka *apiv1.Kafka) (warnings []string) {
+// holdTopics starts a hold if a refused deletion was meant to remove a whole cluster, and returns a warning if that fails.
+func (h *handler) holdTopics(ctx context.Context, req admission.Request, refused validation.Object) (warnings []string) {
 	v := h.validator
 	if v.holds == nil || ptr.Deref(req.DryRun, false) {
 		return nil
 	}
-	// The webhook does not authenticate its callers, so it records only Kafkas that exist.
-	if stored, err := get[apiv1.Kafka](ctx, v.apiServer, kafka.Namespace, kafka.Name); err == nil && (stored == nil || stored.UID != kafka.UID) {
+	kafka := v.clusterBeingRemoved(ctx, refused)
+	if kafka == nil {
 		return nil
 	}
 	if err := v.holds.Record(ctx, kafka.UID, time.Now()); err != nil {
 		log.FromContext(ctx).Error(err, "Failed to record the refused deletion of a Kafka", "kafka", kafka.Namespace+"/"+kafka.Name)
-		return []string{h.resourceForWarnings(req, kafka.Name).Warning("metadata.name",
+		return []string{h.resourceForWarnings(req, refused.GetName()).Warning("metadata.name",
 			"the cluster's topics may still be deleted by the same command, because Sluice could not record this refusal: "+err.Error())}
+	}
+	return nil
+}
+
+// clusterBeingRemoved returns the Kafka that the deletion of an object is meant to remove, or nil.
+func (v validator) clusterBeingRemoved(ctx context.Context, object validation.Object) *apiv1.Kafka {
+	switch o := object.(type) {
+	case *apiv1.Kafka:
+		// The webhook does not authenticate its callers, so a Kafka that is known not to exist does not count.
+		if stored, err := get[apiv1.Kafka](ctx, v.apiServer, o.Namespace, o.Name); err != nil || stored != nil && stored.UID == o.UID {
+			return o
+		}
+	case *apiv1.KafkaNodePool:
+		// Many files list the pools first. A pool of brokers may be deleted on its own, but a cluster needs its controllers.
+		if kafka, _ := v.source.Kafka(ctx, o.Namespace, o.Labels[apiv1.LabelCluster]); protection.Protected(kafka) && nodepool.HasControllers(o) {
+			return kafka
+		}
 	}
 	return nil
 }

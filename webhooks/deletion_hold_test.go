@@ -109,3 +109,21 @@ func TestRefusalThatCannotBeRecordedWarnsAndStillHoldsOnItsReplica(t *testing.T)
 	}
 	e.want("the topic", held, e.review(topicYAML("my-cluster/kafka/orders", "", ""), ""))
 }
+
+func TestRefusedDeletionOfAProtectedKafkasControllersHoldsItsTopics(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ kafka, roles, want string }{
+		"controllers":                  {protect, "[broker, controller]", held},
+		"only brokers":                 {protect, "[broker]", "accepted"},
+		"controllers of another Kafka": {"", "[broker, controller]", "accepted"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			pool := strings.Replace(poolYAML(deletedDisk), "[broker]", tc.roles, 1)
+			e := newEnv(t, nil, kafkaYAML(tc.kafka, 168, "", ready), pool)
+			if e.review(pool, "").Allowed {
+				t.Errorf("%s: the pool may be deleted", name)
+			}
+			e.want(name, tc.want, e.review(topicYAML("my-cluster/kafka/orders", "", ""), ""))
+		})
+	}
+}

@@ -59,6 +59,7 @@ func (r *kafkaWatcher) run(ctx context.Context) error {
 		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](batch.MinBackoff, batch.MaxBackoff),
 		ReconciliationTimeout:   connection.RequestTimeout,
 		Logger:                  ctrl.LoggerFrom(ctx),
+		SkipNameValidation:      new(true), // a process may start several topic controllers, as simulations do
 	})
 	if err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)

@@ -81,6 +81,11 @@ func (c *cluster) removedVolumeLosesItsPVC() {
 	change(`[{"op":"add","path":"/spec/storage/volumes/-","value":{"id":1,"type":"persistent-claim","size":"1Gi","deleteClaim":true}}]`)
 	c.isRefusedBy(c.kubectlWith(nil, "delete", "pvc", pvc, "--wait=false"), "pvc-protected-deletion")
 	c.awaitStrimzi()
-	change(`[{"op":"remove","path":"/spec/storage/volumes/1"}]`)
+	// Sluice does not observe this cluster, so it does not know what the volume holds.
+	const remove = `[{"op":"remove","path":"/spec/storage/volumes/1"}]`
+	refusal := c.kubectlWith(nil, "patch", "kafkanodepool", "brokers", "--type=json", "-p", remove)
+	c.isRefusedBy(refusal, "pool-volume-holds-replicas")
+	c.releasePVC(refusal)
+	change(remove)
 	c.await(slow, c.isGone(&corev1.PersistentVolumeClaim{}, pvc))
 }

@@ -1,6 +1,7 @@
 {{- /*
 The deletions that Sluice checks, with what happens while Sluice is down. Only pools, and the
 Kafkas and topics that are annotated as protected, wait for Sluice. It never blocks other workloads.
+The side effect is to record a refusal in a Lease, so that the cluster's topics are not deleted either.
 */}}
 {{- define "sluice.deletionWebhooks" }}
 {{- $protected := `oldObject.metadata.?annotations[?"sluice.dev/deletion-policy"].orValue("").trim().lowerAscii() == "protect"` }}
@@ -8,6 +9,7 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
 {{- $managed := `oldObject.metadata.?annotations[?"strimzi.io/managed"].orValue("") != "false"` }}
 - resource: kafkanodepools
   group: kafka.strimzi.io
+  sideEffects: NoneOnDryRun
   failurePolicy: Fail
 - resource: kafkatopics
   group: kafka.strimzi.io
@@ -27,7 +29,6 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
       oldObject != null && ({{ $protected }}) != ({{ $managed }})
   failurePolicy: Ignore
   timeoutSeconds: 3
-# Sluice records a refusal in a Lease, so that the Kafka's topics are not deleted either.
 - resource: kafkas
   group: kafka.strimzi.io
   sideEffects: NoneOnDryRun

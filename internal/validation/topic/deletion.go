@@ -24,8 +24,8 @@ var deletionRules = []rule.Rule[input]{{
 	Check:                 checkProtectedDeletion,
 }, {
 	Name: "topic-deletion-with-kafka",
-	Summary: "The deletion of the topic's Kafka was refused in the last ten minutes, so this deletion is probably part of the same mistake. " +
-		"To delete the topic now, annotate it with `sluice.dev/deletion-policy: delete`, or lift the protection of the Kafka. " +
+	Summary: "The deletion of the topic's Kafka, or of a protected Kafka's controllers, was refused in the last ten minutes, so this deletion is " +
+		"probably part of the same mistake. To delete the topic now, annotate it with `sluice.dev/deletion-policy: delete`, or lift the protection of the Kafka. " +
 		"See [Protecting a cluster](../../guides/deleting-clusters.md#protecting-a-cluster).",
 	Needs:                 rule.NeedsDeleteRequest,
 	AlwaysEnforcedBecause: "the protection of the cluster would cost the records of its topics",
@@ -59,7 +59,7 @@ func checkDeletionWithKafka(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, ShowAsForbiddenField: true, Path: field.NewPath("metadata", "name"),
 		RecordLosses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}},
-		Message: fmt.Sprintf("the deletion of the Kafka %s has just been refused, so this deletion may be part of the same mistake: to delete the topic %s "+
+		Message: fmt.Sprintf("the deletion of the cluster %s has just been refused, so this deletion may be part of the same mistake: to delete the topic %s "+
 			"with all its records, wait until %s, or first annotate this resource %s: %s", hold.Kafka.Name, t.ClaimedName(),
 			hold.Until.UTC().Format(time.TimeOnly+" MST"), apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete),
 	}}
