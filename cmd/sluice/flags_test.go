@@ -28,8 +28,8 @@ func TestFlagsOfEarlierReleasesAreStillAccepted(t *testing.T) {
 		for _, flag := range flags {
 			// The default of a list flag is printed in brackets. An empty list cannot be passed as a value, so use 1 instead.
 			command, argument := flag[1], flag[2]+"="+strings.NewReplacer("[]", "1", "[", "", "]", "").Replace(flag[3])
-			if command == "validate" && argument == "--policies=" {
-				argument += "policies.yaml" // every release with this flag refuses an empty value
+			if command != "operator" && argument == "--policies=" {
+				argument += "policies.yaml" // in every release, these commands refuse an empty value
 			}
 			root := newRoot()
 			root.SetOut(io.Discard)

@@ -62,11 +62,13 @@ func TestValidateFindsUnsafeEditsByComparingWithThePreviousManifests(t *testing.
 func TestValidateDetectsRecordLossWhenTopicConfigAndBrokerDefaultsChangeTogether(t *testing.T) {
 	const protect = "sluice.dev/deletion-policy: protect"
 	for name, tc := range map[string]struct{ oldKafka, kafka, oldTopic, topic, want string }{
-		"the topic is pinned below the old default": {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
-		"the topic's value becomes the default":     {"", "log.retention.hours: 720", "retention.ms: 2592000000", "", ""},
-		"a protected topic is pinned too late":      {"", "log.retention.hours: 1", protect, protect + ", retention.ms: -1", "topic-protected-change"},
-		"deletion begins with the new default":      {"log.retention.hours: -1", "", "cleanup.policy: compact", "", "kafka-default-deletes-records topic-cleanup-deletes"},
-		"protection is lifted in the same change":   {"", "log.retention.hours: 1", protect, "", "topic-protected-change"},
+		"the topic is pinned below the old default":     {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
+		"the topic's value becomes the default":         {"", "log.retention.hours: 720", "retention.ms: 2592000000", "", "topic-retention-shorter"},
+		"a protected topic's value becomes the default": {"", "log.retention.hours: 720", protect + ", retention.ms: 2592000000", protect, "topic-protected-change"},
+		"another default changes at the same time":      {"log.retention.hours: 720", "log.retention.hours: 720, num.partitions: 3", protect + ", retention.ms: 2592000000", protect, ""},
+		"a protected topic is pinned too late":          {"", "log.retention.hours: 1", protect, protect + ", retention.ms: -1", "topic-protected-change"},
+		"deletion begins with the new default":          {"log.retention.hours: -1", "", "cleanup.policy: compact", "", "kafka-default-deletes-records topic-cleanup-deletes"},
+		"protection is lifted in the same change":       {"", "log.retention.hours: 1", protect, "", "topic-protected-change topic-protection-lifted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inFolder(t, map[string]string{
@@ -125,9 +127,9 @@ func TestValidateWarnsOfDeletedKafkaTopicManifestsButNotOfMovedOrExcludedOnes(t 
 		"excluded by its new path":          {teams, teams, whole + " --exclude topics/y/", ""},
 		"excluded and deleted":              {teams, files{"x/a.yaml": a}, whole + " --exclude topics/y/", ""},
 		"outside of the named file":         {both, both, "-f topics/a.yaml --old .old/topics", ""},
-		"only in the larger old folder":     {teams, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", "b"},
-		"only in an unrelated old folder":   {both, files{"a.yaml": a, "b.yaml": b, "z/c.yaml": topic("c", "")}, "-R -f topics/z --old .old", "ab"},
-		"inside of the named folder":        {files{"x/a.yaml": a, "x/b.yaml": b, "c.yaml": topic("c", "")}, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics/x", "b"},
+		"outside of the named folder":       {teams, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", ""},
+		"outside of a new folder":           {both, files{"a.yaml": a, "b.yaml": b, "z/c.yaml": topic("c", "")}, "-R -f topics/z --old .old", ""},
+		"inside of the named folder":        {files{"x/a.yaml": a, "x/b.yaml": b, "c.yaml": topic("c", "")}, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", "b"},
 		"in an old folder beside the named": {teams, teams, "-f topics/x --old .old/topics/x --old .old/topics/y", ""},
 		"a named old file that is gone":     {both, files{"a.yaml": a}, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", "b"},
 		"a named old file that stays":       {both, both, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", ""},

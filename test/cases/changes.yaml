@@ -234,6 +234,7 @@
 - name: protection is lifted alone
   old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
   new: {retention.ms: 604800000}
+  warnings: [topic-protection-lifted]
 - name: protection is lifted with the change
   old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
   new: {retention.ms: 86400000}
@@ -292,6 +293,7 @@
 - name: protected and unmanaged, deleted
   kafka: {}
   old: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "false"}
+  warnings: [topic-protection-lifted]
 - name: retained, deleted
   kafka: {sluice.dev/topics: "true"}
   old: {sluice.dev/deletion-policy: retain}

@@ -35,6 +35,9 @@ func (s Scope) FindSuccessors(oldPath string, olds []File) {
 		nameOfReadFile[absolutePath(f.Name)] = f.Name
 	}
 	newPath, isOldFolder := s.newPathOf(oldPath), isFolder(oldPath)
+	if isOldFolder && isFolder(newPath) {
+		newPath = s.alignLevels(oldPath, newPath, olds)
+	}
 	if !exists(newPath) { // the change removes all of oldPath, so the user could not name its new version
 		s.Paths = append(slices.Clone(s.Paths), newPath)
 	}
@@ -86,6 +89,29 @@ func (s Scope) newPathOf(oldPath string) string {
 		return candidates[i]
 	}
 	return folderOf(candidates[0])
+}
+
+// alignLevels returns newFolder, unless the user has named a part of a folder on one side and the whole folder on the other, as
+// in -f topics/shop --old .old/topics. That is the case only if the named folders have no file in common, one of them has a
+// subfolder from the other's path, and files match at that level.
+func (s Scope) alignLevels(oldFolder, newFolder string, olds []File) string {
+	hasOldFile := func(folder string) bool {
+		return slices.ContainsFunc(olds, func(f File) bool {
+			return s.existsOutsideOldPaths(filepath.Join(folder, filepath.FromSlash(f.Relative)))
+		})
+	}
+	if hasOldFile(newFolder) {
+		return newFolder
+	}
+	if tail := longestTailIn(newFolder, oldFolder); tail != "" && hasOldFile(filepath.Join(newFolder, tail)) {
+		return filepath.Join(newFolder, tail)
+	}
+	for part := newFolder; filepath.Dir(absolutePath(part)) != absolutePath(part); part = filepath.Join(part, "..") {
+		if whole := filepath.Join(part, ".."); isFolder(filepath.Join(oldFolder, filepath.Base(absolutePath(part)))) && hasOldFile(whole) {
+			return whole
+		}
+	}
+	return newFolder
 }
 
 // folderOf returns the folder of a file. It returns a folder or Stdin unchanged.

@@ -46,9 +46,10 @@ func DefaultsFromKafkaSpec(kafka *apiv1.Kafka) Values {
 }
 
 // DefaultsMayBePending reports whether the brokers may have other defaults than the spec of a stored Kafka, because a default
-// reaches them only with a rolling restart. It is false for nil, and for a manifest, which has no generation.
+// reaches them only with a rolling restart. It is false for nil and for a manifest, which has no generation. It is also false
+// for a Kafka that was never changed and that no operator has reconciled, because it has no brokers with other defaults.
 func DefaultsMayBePending(kafka *apiv1.Kafka) bool {
-	return kafka != nil && kafka.Generation > 0 &&
+	return kafka != nil && (kafka.Generation > 1 || kafka.Generation == 1 && len(kafka.Status.Conditions) > 0) &&
 		(kafka.Status.ObservedGeneration != kafka.Generation || !conditions.Ready(kafka.Status.Conditions))
 }
 

@@ -30,6 +30,9 @@ func checkProtectionLifted(u topicUpdate) []rule.Finding {
 	if !u.old.Protected() || u.topic.DeletionTimestamp != nil || isProtectedByAnother(u.old, former) {
 		return nil
 	}
+	if slices.ContainsFunc(checkProtectedChange(u), func(f rule.Finding) bool { return f.Severity == rule.Refuse }) {
+		return nil // the update is refused even in warn-only mode, so the protection stays
+	}
 	if !u.topic.Protected() {
 		return warnAboutLiftedProtection(u.old, "set the annotation to "+apiv1.DeletionPolicyProtect+" again")
 	}
