@@ -18,7 +18,7 @@ var validateNeedsText = map[rule.Needs]string{
 	rule.NeedsManifests:        "`sluice validate` needs only the manifests.",
 	rule.NeedsOldObject:        "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
 	rule.NeedsLiveClusterState: "`sluice validate` needs the cluster state from `--kube-context`.",
-	rule.NeedsDeleteRequest:    "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
+	rule.NeedsDeleteRequest:    "`sluice validate --old` checks a removed manifest only if the rule needs nothing but the files.",
 }
 
 // describeScope says in which clusters the webhook checks a rule, what `sluice validate` needs to check it, and which kinds it
