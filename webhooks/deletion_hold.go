@@ -11,11 +11,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
-	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
 // This file holds the topics of a Kafka whose deletion was refused. Package deletionhold explains why.

@@ -18,6 +18,9 @@ const (
 	kafkaProtected = "refused by kafka-protected-deletion"
 )
 
+// advanceFakeClock must be called in a synctest bubble, where it takes no real time.
+func advanceFakeClock(d time.Duration) { <-time.After(d) }
+
 func TestTopicsCannotBeDeletedForTenMinutesAfterTheDeletionOfTheirKafkaWasRefused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -35,12 +38,12 @@ func TestTopicsCannotBeDeletedForTenMinutesAfterTheDeletionOfTheirKafkaWasRefuse
 		}
 
 		e.want("the Kafka", kafkaProtected, e.review(kafka, ""))
-		time.Sleep(10*time.Minute - time.Second)
+		advanceFakeClock(10*time.Minute - time.Second)
 		e.want("the topic on another replica", held, other.review(orders, ""))
 		e.want("the Kafka again", kafkaProtected, other.review(kafka, ""))
-		time.Sleep(10*time.Minute - time.Second)
+		advanceFakeClock(10*time.Minute - time.Second)
 		e.want("the topic after the second refusal", held, e.review(orders, ""))
-		time.Sleep(time.Second)
+		advanceFakeClock(time.Second)
 		e.want("the topic after the wait", "accepted", e.review(orders, ""))
 	})
 }

@@ -68,7 +68,7 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 		// other namespaces.
 		return leaveToOtherManager, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
-				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}
+				"No action is needed if the entry leads to this Kafka. If it leads to another cluster, remove the namespace from the entry", k.Name, k.Namespace)}
 	case operator == effective.Strimzi:
 		return leaveToOtherManager, &connection.BlockedError{Reason: reasonTopicsLeftToStrimzi, Message: fmt.Sprintf(
 			"Strimzi runs this cluster from the StrimziPodSets %s, and its topic operator manages the topics, because spec.entityOperator.topicOperator is set: "+
