@@ -46,8 +46,8 @@ func (t TopicState) keepsOldRecords() bool {
 	return min(l.age, l.history) >= number(month) && l.size > 1<<20
 }
 
-// lossBetween says how the second state keeps less than the first. It is empty if it keeps as much.
-func lossBetween(before, after TopicState) string {
+// LossBetween says how the second state keeps less than the first. It is empty if it keeps as much.
+func LossBetween(before, after TopicState) string {
 	was, is := before.limits(), after.limits()
 	switch {
 	case before.ID == "":

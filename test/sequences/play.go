@@ -253,7 +253,7 @@ func (g *game) alterInKafka(q *sequence, fields Fields) {
 	}
 	states, err := Describe(g.Context(), g.Kafka(), []string{q.Topic})
 	g.must(err)
-	q.Intact = q.Intact && lossBetween(q.state, states[0]) == ""
+	q.Intact = q.Intact && LossBetween(q.state, states[0]) == ""
 	q.state = states[0]
 	q.blind.add(ChangedInKafka)
 }
@@ -305,7 +305,7 @@ func (g *game) observe(byDefault bool) {
 	for i, q := range g.sequences {
 		before, after := q.state, states[i]
 		q.state = after
-		loss := lossBetween(before, after)
+		loss := LossBetween(before, after)
 		switch excuse := q.blind.excuse(!byDefault && g.running() == Strimzi, byDefault, before.ID != after.ID); {
 		case loss == "":
 		case !q.guarded:

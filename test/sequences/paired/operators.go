@@ -1,0 +1,115 @@
+package paired
+
+import (
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/topic/fake"
+	"github.com/sluice-kafka/sluice/test/sequences"
+)
+
+// recoveryTime is longer than the longest backoff of the topic controller.
+const recoveryTime = 70 * time.Second
+
+func (w *world) startOperators() {
+	var err error
+	w.stopSluice, err = w.sluice.StartController(w.Context())
+	w.must(err)
+	if w.story.Operator == sequences.Strimzi {
+		kafka := observedKafka{w.brokers.Admin, func() { w.observe(byStrimzi) }}
+		w.strimzi = &sequences.StrimziModel{Client: w.sluice.API, Kafka: kafka, Namespace: kafkaNamespace}
+	}
+	sleep(time.Millisecond)
+}
+
+func (w *world) stopOperators() {
+	if w.stopSluice != nil {
+		w.must(w.stopSluice())
+	}
+	w.stopSluice, w.strimzi = nil, nil
+}
+
+// letOperatorsWork lets time pass, in which Sluice's controller works on its own. The model of Strimzi has to be called.
+func (w *world) letOperatorsWork(d time.Duration) {
+	canWork := w.strimzi != nil && w.brokers.areUp && w.now.Fault != KafkaUnreachable && w.now.Fault != ConfigReadsFail
+	for changed := canWork; changed; {
+		var err error
+		changed, err = w.strimzi.ReconcileAll(w.Context())
+		w.must(err)
+	}
+	if canWork {
+		for name := range w.topics {
+			w.protections.noteStrimziAtRest(name, w.resourcesOf(name))
+		}
+	}
+	sleep(d)
+}
+
+// pause lets a long time pass. The operators first finish their work, and are then stopped, which spares their resyncs.
+func (w *world) pause(d time.Duration) {
+	if w.stopSluice != nil {
+		w.letOperatorsWork(2 * time.Second)
+		w.stopOperators()
+		defer w.startOperators()
+	}
+	sleep(d)
+}
+
+func (w *world) beginFault() {
+	if w.now.Fault == OperatorsDown {
+		w.stopOperators()
+	}
+	w.updateFaults()
+}
+
+func (w *world) endFault() {
+	if w.now.Fault == "" {
+		return
+	}
+	w.letOperatorsWork(w.now.FaultLasts)
+	w.trace("the fault ends")
+	if w.now.Fault == OperatorsDown {
+		w.startOperators()
+	}
+	w.now.Fault = ""
+	w.updateFaults()
+	w.letOperatorsWork(recoveryTime)
+}
+
+// updateFaults makes the API server and Kafka fail as the circumstances and the state of the brokers say.
+func (w *world) updateFaults() {
+	w.sluice.ReadsFail.Store(w.now.Fault == APIReadsFail)
+	kafka := w.brokers.Admin
+	kafka.Reset()
+	if w.now.Fault == KafkaUnreachable || !w.brokers.areUp {
+		kafka.Unreachable = errUnreachable
+	}
+	if w.now.Fault == DefaultReadsFail {
+		kafka.BrokerOptionsErr = fake.ErrTimedOut
+	}
+	if call, fails := map[Fault]string{ConfigReadsFail: fake.DescribeConfigs, OffsetReadsFail: fake.Written}[w.now.Fault]; fails {
+		for name := range w.topics {
+			kafka.TopicErrs[call+" "+name] = fake.ErrTimedOut
+		}
+	}
+}
+
+// removeStuckFinalizers does what a user must do if KafkaTopics were deleted together with their cluster: no operator can
+// finish these deletions, and the topics would be deleted as soon as the cluster is back.
+func (w *world) removeStuckFinalizers() {
+	if w.brokers.areUp {
+		return
+	}
+	var list apiv1.KafkaTopicList
+	w.must(w.sluice.API.List(w.Context(), &list))
+	for _, t := range list.Items {
+		if t.DeletionTimestamp != nil {
+			t.Finalizers = nil
+			w.must(client.IgnoreNotFound(w.sluice.API.Update(w.Context(), &t)))
+			w.trace("remove the finalizer of %s", t.Name)
+		}
+	}
+	sleep(time.Second)
+}

@@ -1,0 +1,35 @@
+package paired_test
+
+import (
+	"flag"
+	"testing"
+
+	"github.com/sluice-kafka/sluice/test/sequences/paired"
+)
+
+var (
+	count     = flag.Uint64("stories", 500, "number of stories that the search plays")
+	firstSeed = flag.Uint64("first-seed", 0, "seed of the first story")
+	reported  = flag.Int("failures", 3, "number of failures after which the search ends")
+)
+
+func TestGuardsNeverCostRecordsInRandomStories(t *testing.T) {
+	var totals paired.Totals
+	failures := 0
+	for seed := *firstSeed; seed < *firstSeed+*count && failures < *reported; seed++ {
+		story := paired.Generate(seed)
+		outcome := paired.Play(t, story)
+		if totals.Add(outcome); outcome.Violation != "" {
+			failures++
+			// An error would fail every bubble that starts afterward, so it is reported at the end.
+			t.Logf("seed %d: %s", seed, paired.Shortest(t, story, outcome))
+		}
+	}
+	t.Log(&totals)
+	if failures > 0 {
+		t.Errorf("%d stories failed", failures)
+	}
+	if totals.Stories >= 100 && min(totals.Refusals, totals.Harmless, totals.Saved) == 0 {
+		t.Error("the search does not reach refusals, harmless changes and records that a guard saves")
+	}
+}
