@@ -8,19 +8,30 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/sluice-kafka/sluice/controllers/topic"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/webhooks"
 )
+
+const operatorNamespace = "sluice"
+
+var holdLease = types.NamespacedName{Namespace: operatorNamespace, Name: deletionhold.LeaseName}
 
 // Entry is an entry of the chart's externalClusters.
 type Entry struct {
 	Name                         string
 	Namespaces, BootstrapServers []string
+}
+
+func (e Entry) kafkas() []types.NamespacedName {
+	return effective.KafkasBehind(e.Name, e.Namespaces, e.BootstrapServers, operatorNamespace)
 }
 
 // Sluice is an installation of Sluice. Every address that it dials leads to Kafka.
@@ -54,9 +65,9 @@ func (s *Sluice) newManager() *fakeManager {
 
 // EnableAdmission makes the API server call the webhooks. No write may be in progress.
 func (s *Sluice) EnableAdmission() error {
-	m, options := s.newManager(), webhooks.Options{}
+	m, options := s.newManager(), webhooks.Options{DeletionHoldLease: holdLease}
 	for _, e := range s.Entries {
-		options.Clusters = append(options.Clusters, webhooks.Cluster{Name: e.Name, Namespaces: e.Namespaces})
+		options.Clusters = append(options.Clusters, webhooks.Cluster{Name: e.Name, Namespaces: e.Namespaces, Kafkas: e.kafkas()})
 	}
 	s.API.admission = m.server
 	return webhooks.Add(m, options)
@@ -64,9 +75,11 @@ func (s *Sluice) EnableAdmission() error {
 
 // StartController starts a topic controller without any memory. stop returns when the controller has ended.
 func (s *Sluice) StartController(ctx context.Context) (stop func() error, err error) {
-	m, options := s.newManager(), topic.Options{Kafkas: true, UseFinalizers: true}
+	m, options := s.newManager(), topic.Options{Kafkas: true, UseFinalizers: true, DeletionHoldLease: holdLease}
 	for _, e := range s.Entries {
-		options.Clusters = append(options.Clusters, connection.Cluster{Name: e.Name, Namespaces: e.Namespaces, BootstrapServers: e.BootstrapServers})
+		options.Clusters = append(options.Clusters, connection.Cluster{
+			Name: e.Name, Namespaces: e.Namespaces, BootstrapServers: e.BootstrapServers, LeadsTo: e.kafkas(),
+		})
 	}
 	dial := func(connection.Cluster) (connection.Clients, error) { return connection.Clients{Admin: s.Kafka}, nil }
 	if err := topic.Add(m, options, dial); err != nil {

@@ -2,13 +2,11 @@ package inprocess
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"reflect"
 	"slices"
 	"strconv"
 
-	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -63,7 +61,7 @@ func (a *API) Update(ctx context.Context, o client.Object, _ ...client.UpdateOpt
 func (a *API) Patch(ctx context.Context, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
 	manager := (&client.PatchOptions{}).ApplyOptions(opts).FieldManager
 	return a.change(ctx, o, func(old client.Object) (client.Object, error) {
-		patched, err := merge(old, patch, o)
+		patched, err := merge(old, patch, o, "metadata", "spec")
 		if err == nil && len(patched.GetFinalizers()) > len(old.GetFinalizers()) && slices.Contains(patched.GetFinalizers(), apiv1.FinalizerTopic) {
 			patched.SetManagedFields([]metav1.ManagedFieldsEntry{{
 				Manager: manager, FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{"v:\"` + apiv1.FinalizerTopic + `\"":{}}}}`),
@@ -83,16 +81,7 @@ type statusWriter struct {
 
 // Patch implements client.SubResourceWriter for merge patches.
 func (s statusWriter) Patch(ctx context.Context, o client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
-	return s.api.change(ctx, o, func(old client.Object) (client.Object, error) {
-		patched, err := merge(old, patch, o)
-		if err != nil {
-			return nil, err
-		}
-		changed := clone(old)
-		changed.SetResourceVersion(patched.GetResourceVersion())
-		fieldOf(changed, "Status").Set(fieldOf(patched, "Status"))
-		return changed, nil
-	})
+	return s.api.change(ctx, o, func(old client.Object) (client.Object, error) { return merge(old, patch, o, "status") })
 }
 
 // change replaces the stored version of o with the result of edit, and copies that result to o.
@@ -115,7 +104,7 @@ func (a *API) change(ctx context.Context, o client.Object, edit func(old client.
 		if err := a.admission.review(ctx, old, changed); err != nil {
 			return err
 		}
-		if equality.Semantic.DeepEqual(old, changed) || a.commit(idOf(o), old, changed) {
+		if reflect.DeepEqual(old, changed) || a.commit(idOf(o), old, changed) {
 			copyInto(o, changed)
 			return nil
 		}
@@ -152,27 +141,4 @@ func (a *API) commit(id objectID, old, changed client.Object) bool {
 		}
 	}
 	return true
-}
-
-func merge(stored client.Object, patch client.Patch, sent client.Object) (client.Object, error) {
-	if patch.Type() != types.MergePatchType {
-		return nil, errors.ErrUnsupported
-	}
-	data, err := patch.Data(sent)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := json.Marshal(stored)
-	if err == nil {
-		raw, err = jsonpatch.MergePatch(raw, data)
-	}
-	if err != nil {
-		return nil, err
-	}
-	patched := reflect.New(reflect.TypeOf(stored).Elem()).Interface().(client.Object)
-	return patched, json.Unmarshal(raw, patched)
-}
-
-func fieldOf(o client.Object, name string) reflect.Value {
-	return reflect.ValueOf(o).Elem().FieldByName(name)
 }

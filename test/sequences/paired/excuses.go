@@ -21,14 +21,19 @@ const (
 
 // The exceptions in docs/explanation/guarantees.md that let the guarded run lose what another run keeps.
 const (
-	BeforeTheKafka  Excuse = "the topic came before the Kafka in the file, and its deletion could not be stopped"
-	AfterTheHold    Excuse = "a file of topics was deleted after the hold of a refused deletion had ended"
-	StrimziRollback Excuse = "Helm undid a takeover under Strimzi's Topic Operator"
-	LateRollback    Excuse = "Helm undid a takeover after more than a day"
+	StrimziWasFaster Excuse = "the topic came before the cluster in the file, under Strimzi's Topic Operator"
+	SluiceWasFaster  Excuse = "the topic came before the cluster in the file, and Sluice deleted it before the command got there"
+	AfterTheHold     Excuse = "a file of topics was deleted after the hold of a refused deletion had ended"
+	StrimziRollback  Excuse = "Helm undid a takeover under Strimzi's Topic Operator"
+	LateRollback     Excuse = "Helm undid a takeover after more than a day"
 )
 
-// holdLasts is for how long the refused deletion of a Kafka guards its topics.
-const holdLasts = 10 * time.Minute
+const (
+	// holdLasts is for how long the refused deletion of a Kafka guards its topics.
+	holdLasts = 10 * time.Minute
+	// gracePeriod is for how long Sluice waits for such a refusal before it deletes a topic of a protected Kafka.
+	gracePeriod = 5 * time.Second
+)
 
 // deletionReason says why a tool deletes a resource.
 type deletionReason int
@@ -51,8 +56,8 @@ type deletions struct {
 
 type deletion struct {
 	excuse Excuse
-	// canBeStopped says that the excuse ends when the command reaches the cluster, because Sluice has not deleted the topic yet.
-	canBeStopped bool
+	// excusedFrom is the earliest time at which the excuse applies.
+	excusedFrom time.Time
 }
 
 func (d *deletions) beginCommand(deletesCluster bool) { d.clusterComesLater = deletesCluster }
@@ -63,37 +68,51 @@ func (d *deletions) noteClusterDeletion(kafkaWasRefused bool) {
 		d.holdEnds = time.Now().Add(holdLasts)
 	}
 	for topic, pending := range d.byTopic {
-		if pending.canBeStopped {
+		if pending.excuse == SluiceWasFaster { // Sluice can still keep the topics that it has not deleted yet
 			delete(d.byTopic, topic)
 		}
 	}
 }
 
-func (d *deletions) noteLiftedProtection() {
-	if d.isHeld() {
-		d.holdEnds = time.Now()
-	}
+func (w *world) kafkaIsProtected() bool {
+	k := w.get(theKafka)
+	return k != nil && policyOf(k) == protect
 }
 
-func (d *deletions) isHeld() bool { return time.Now().Before(d.holdEnds) }
+// topicsAreHeld reports whether a deletion of the Kafka was refused a short while ago, and might be refused again. Lifting the
+// protection does not settle that if the disks would be deleted, because they may have protected topics.
+func (w *world) topicsAreHeld() bool {
+	return time.Now().Before(w.deletions.holdEnds) && (w.kafkaIsProtected() || w.story.DeleteClaim)
+}
 
-func (d *deletions) noteTopicDeletion(topic string, resource client.Object, operator sequences.Operator, why deletionReason) {
+// noteTopicDeletion takes a KafkaTopic whose deletion was accepted.
+func (w *world) noteTopicDeletion(r Resource, deleted client.Object, why deletionReason) {
 	var noted deletion
-	switch {
-	case policyOf(resource) == apiv1.DeletionPolicyDelete:
+	switch byStrimzi := w.story.operatorOf(r.File) == sequences.Strimzi; {
+	case policyOf(deleted) == apiv1.DeletionPolicyDelete:
 		noted.excuse = PolicyDelete
 	case why == onItsOwn:
 		noted.excuse = SingleTopic
-	case why == byRollback && operator == sequences.Strimzi:
+	case why == byRollback && byStrimzi:
 		noted.excuse = StrimziRollback
-	case why == byRollback && time.Since(resource.GetCreationTimestamp().Time) > day:
+	case why == byRollback && time.Since(deleted.GetCreationTimestamp().Time) > day:
 		noted.excuse = LateRollback
-	case why == withItsFile && d.clusterComesLater:
-		noted = deletion{BeforeTheKafka, operator != sequences.Strimzi}
-	case why == withItsFile && !d.holdEnds.IsZero() && !d.isHeld():
+	case why == withItsFile && w.deletions.clusterComesLater && byStrimzi:
+		noted.excuse = StrimziWasFaster
+	case why == withItsFile && w.deletions.clusterComesLater:
+		if noted.excuse = SluiceWasFaster; w.kafkaIsProtected() {
+			noted.excusedFrom = time.Now().Truncate(time.Second).Add(gracePeriod) // a deletionTimestamp has whole seconds
+		}
+	case why == withItsFile && !w.deletions.holdEnds.IsZero() && !w.topicsAreHeld():
 		noted.excuse = AfterTheHold
 	}
-	d.byTopic[topic] = noted
+	w.deletions.byTopic[r.Topic] = noted
 }
 
-func (d *deletions) excuseFor(topic string) Excuse { return d.byTopic[topic].excuse }
+// excuseFor takes a topic that has just been deleted in Kafka.
+func (d *deletions) excuseFor(topic string) Excuse {
+	if noted := d.byTopic[topic]; !time.Now().Before(noted.excusedFrom) {
+		return noted.excuse
+	}
+	return ""
+}

@@ -10,7 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/sequences/inprocess"
 )
 
-const protect = apiv1.DeletionPolicyProtect
+const (
+	protect = apiv1.DeletionPolicyProtect
+	// newTopic does not exist at the start, unlike the topics in topicNames.
+	newTopic = "new"
+)
 
 // Choices of the generator. A choice that is repeated is made more often.
 var (
@@ -31,6 +35,13 @@ var (
 		{Name: "shared", Namespaces: []string{kafkaNamespace, teamNamespace}, BootstrapServers: []string{kafkaService}},
 	}
 )
+
+func allTopicResources() (all []Resource) {
+	for _, name := range append([]string{newTopic}, topicNames...) {
+		all = append(all, topicIn(ClusterFile, name), topicIn(TeamFile, name))
+	}
+	return all
+}
 
 type generator struct {
 	*rand.Rand
@@ -166,7 +177,7 @@ func (g *generator) takeovers(file File) (edits []Edit) {
 		}
 	}
 	if g.chance(60) {
-		edits = append(edits, Edit{topicIn(file, "new"), SetRetention, string(Typo)})
+		edits = append(edits, Edit{topicIn(file, newTopic), SetRetention, string(Typo)})
 	}
 	return edits
 }

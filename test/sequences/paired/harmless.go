@@ -71,7 +71,7 @@ func (w *world) deleteOnPurpose(r Resource) {
 		return
 	}
 	mayBeHelmTakeover := w.story.Helm[r.File] && t.CreationTimestamp.After(w.began.Add(time.Minute))
-	if policyOf(t) == apiv1.DeletionPolicyDelete || policyOf(t) == "" && !w.deletions.isHeld() && !mayBeHelmTakeover {
+	if policyOf(t) == apiv1.DeletionPolicyDelete || policyOf(t) == "" && !w.topicsAreHeld() && !mayBeHelmTakeover {
 		w.expect("deleting "+r.name(), w.delete(r, onItsOwn), func() bool { return w.brokers.Topics()[r.Topic].ID == "" })
 	}
 }

@@ -3,15 +3,15 @@ package paired
 import (
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/test/sequences"
 )
 
-// recoveryTime is longer than the longest backoff of the topic controller.
-const recoveryTime = 70 * time.Second
+const (
+	// settlingTime is enough for the topic controller to act on a change, and recoveryTime is longer than its longest backoff.
+	settlingTime = 10 * time.Second
+	recoveryTime = 70 * time.Second
+)
 
 func (w *world) startOperators() {
 	var err error
@@ -50,7 +50,7 @@ func (w *world) letOperatorsWork(d time.Duration) {
 // pause lets a long time pass. The operators first finish their work, and are then stopped, which spares their resyncs.
 func (w *world) pause(d time.Duration) {
 	if w.stopSluice != nil {
-		w.letOperatorsWork(2 * time.Second)
+		w.letOperatorsWork(settlingTime)
 		w.stopOperators()
 		defer w.startOperators()
 	}
@@ -96,20 +96,18 @@ func (w *world) updateFaults() {
 	}
 }
 
-// removeStuckFinalizers does what a user must do if KafkaTopics were deleted together with their cluster: no operator can
-// finish these deletions, and the topics would be deleted as soon as the cluster is back.
+// removeStuckFinalizers does what a user must do if no operator can finish the deletion of a KafkaTopic, as after the deletion of
+// its cluster. Otherwise the topic would be deleted as soon as the cluster is back.
 func (w *world) removeStuckFinalizers() {
-	if w.brokers.areUp {
-		return
-	}
-	var list apiv1.KafkaTopicList
-	w.must(w.sluice.API.List(w.Context(), &list))
-	for _, t := range list.Items {
-		if t.DeletionTimestamp != nil {
-			t.Finalizers = nil
-			w.must(client.IgnoreNotFound(w.sluice.API.Update(w.Context(), &t)))
-			w.trace("remove the finalizer of %s", t.Name)
+	for _, r := range allTopicResources() {
+		if w.brokers.areUp && w.story.operatorOf(r.File) != "" {
+			continue
+		}
+		if t := w.get(r); t != nil && t.GetDeletionTimestamp() != nil {
+			t.SetFinalizers(nil)
+			w.must(w.sluice.API.Update(w.Context(), t))
+			w.trace("remove the finalizer of %s", r.name())
+			sleep(time.Millisecond)
 		}
 	}
-	sleep(time.Second)
 }

@@ -67,7 +67,7 @@ func (w *world) delete(r Resource, why deletionReason) bool {
 		if r.Topic == "" {
 			w.stopBrokers()
 		} else {
-			w.deletions.noteTopicDeletion(r.Topic, o, w.story.operatorOf(r.File), why)
+			w.noteTopicDeletion(r, o, why)
 		}
 	})
 }
@@ -93,13 +93,8 @@ func (w *world) request(description string, r Resource, err error, onAccepted fu
 
 // noteWrite tells the oracle of an accepted creation or update. old is nil for a creation.
 func (w *world) noteWrite(r Resource, old, o client.Object) {
-	switch o := o.(type) {
-	case *apiv1.Kafka:
-		if policyOf(o) != protect && old != nil && policyOf(old) == protect {
-			w.deletions.noteLiftedProtection()
-		}
-	case *apiv1.KafkaTopic:
+	if t, isTopic := o.(*apiv1.KafkaTopic); isTopic {
 		previous, _ := old.(*apiv1.KafkaTopic)
-		w.protections.noteWrite(r.Topic, previous, o, w.resourcesOf(r.Topic), w.defaultIsPending())
+		w.protections.noteWrite(r.Topic, previous, t, w.resourcesOf(r.Topic), w.defaultIsPending())
 	}
 }

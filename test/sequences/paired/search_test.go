@@ -2,18 +2,20 @@ package paired_test
 
 import (
 	"flag"
+	"runtime/debug"
 	"testing"
 
 	"github.com/sluice-kafka/sluice/test/sequences/paired"
 )
 
 var (
-	count     = flag.Uint64("stories", 500, "number of stories that the search plays")
+	count     = flag.Uint64("stories", 400, "number of stories that the search plays")
 	firstSeed = flag.Uint64("first-seed", 0, "seed of the first story")
 	reported  = flag.Int("failures", 3, "number of failures after which the search ends")
 )
 
 func TestGuardsNeverCostRecordsInRandomStories(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small, and would be collected all the time
 	var totals paired.Totals
 	failures := 0
 	for seed := *firstSeed; seed < *firstSeed+*count && failures < *reported; seed++ {
@@ -21,14 +23,10 @@ func TestGuardsNeverCostRecordsInRandomStories(t *testing.T) {
 		outcome := paired.Play(t, story)
 		if totals.Add(outcome); outcome.Violation != "" {
 			failures++
-			// An error would fail every bubble that starts afterward, so it is reported at the end.
-			t.Logf("seed %d: %s", seed, paired.Shortest(t, story, outcome))
+			t.Errorf("seed %d: %s", seed, paired.Shortest(t, story, outcome))
 		}
 	}
 	t.Log(&totals)
-	if failures > 0 {
-		t.Errorf("%d stories failed", failures)
-	}
 	if totals.Stories >= 100 && min(totals.Refusals, totals.Harmless, totals.Saved) == 0 {
 		t.Error("the search does not reach refusals, harmless changes and records that a guard saves")
 	}

@@ -5,24 +5,28 @@ import (
 	"slices"
 )
 
-// kubectl acts on the manifests in the order of the file, and continues after a refusal.
+// kubectl acts on the manifests in the order of the file, and continues after a refusal. It applies with --prune, so that a
+// resource that the user takes back disappears from the runs that have accepted it.
 func (w *world) kubectl(c command) {
-	for _, m := range c.manifests {
-		if c.Action == DeleteFile {
-			w.delete(m.Resource, withItsFile)
-		} else {
-			w.apply(m)
-		}
+	if c.Action == DeleteFile {
+		w.deleteAll(c.manifests, withItsFile)
+		return
 	}
+	for _, m := range c.manifests {
+		w.apply(m)
+	}
+	obsolete := w.applied[c.File].notIn(c.manifests)
+	w.deleteAll(obsolete, onItsOwn)
+	w.applied[c.File] = slices.Concat(c.manifests, obsolete.where(func(m Manifest) bool { return w.get(m.Resource) != nil }))
 }
 
 // helm installs, upgrades or uninstalls a release. Helm sorts the kinds that it does not know by name, also to uninstall them.
 func (w *world) helm(c command) {
-	previous, wanted := w.releases[c.File], slices.Clone(c.manifests)
+	previous, wanted := w.applied[c.File], slices.Clone(c.manifests)
 	slices.SortStableFunc(wanted, func(a, b Manifest) int { return cmp.Compare(a.Kind, b.Kind) })
 	if c.Action == DeleteFile {
 		w.deleteAll(wanted, withItsFile)
-		delete(w.releases, c.File)
+		delete(w.applied, c.File)
 		return
 	}
 	created, succeeded := w.upgrade(previous, wanted, onItsOwn)
@@ -31,7 +35,7 @@ func (w *world) helm(c command) {
 	}
 	switch {
 	case succeeded:
-		w.releases[c.File] = wanted
+		w.applied[c.File] = wanted
 	case c.OnFailure == CleanUp:
 		w.deleteAll(created, byRollback)
 	case c.OnFailure != "":

@@ -38,8 +38,8 @@ type world struct {
 	stopSluice func() error
 	strimzi    *sequences.StrimziModel
 	brokers    brokers
-	// releases has the last revision of each Helm release that succeeded.
-	releases map[File]manifests
+	// applied has the last revision of each Helm release that succeeded, and what kubectl has applied of each other file.
+	applied map[File]manifests
 
 	// now and refused belong to the current command.
 	now     Circumstances
@@ -57,7 +57,7 @@ type world struct {
 func inWorld(t *testing.T, story Story, g guards, act func(*world)) (result run) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{T: t, story: story, guards: g, began: time.Now(), releases: map[File]manifests{}}
+		w := &world{T: t, story: story, guards: g, began: time.Now(), applied: map[File]manifests{}}
 		w.brokers.Admin, w.protections, w.deletions.byTopic = fake.NewAdmin(), protections{}, map[string]deletion{}
 		w.sluice = &inprocess.Sluice{API: inprocess.NewAPI(), Kafka: observedKafka{w.brokers.Admin, func() { w.observe(bySluice) }}}
 		defer w.stopOperators()
@@ -120,9 +120,9 @@ func (w *world) execute(c command) []Resource {
 	case Wait:
 		w.pause(c.Pause)
 	}
-	w.letOperatorsWork(2 * time.Second)
+	w.letOperatorsWork(settlingTime)
 	w.reconcileCluster()
-	w.letOperatorsWork(2 * time.Second)
+	w.letOperatorsWork(time.Second)
 	w.endFault()
 	w.removeStuckFinalizers()
 	w.observe(byTime)
