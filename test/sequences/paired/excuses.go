@@ -1,6 +1,7 @@
 package paired
 
 import (
+	"maps"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -21,11 +22,13 @@ const (
 
 // The exceptions in docs/explanation/guarantees.md that let the guarded run lose what another run keeps.
 const (
-	StrimziWasFaster Excuse = "the topic came before the cluster in the file, under Strimzi's Topic Operator"
-	SluiceWasFaster  Excuse = "the topic came before the cluster in the file, and Sluice deleted it before the command got there"
-	AfterTheHold     Excuse = "a file of topics was deleted after the hold of a refused deletion had ended"
-	StrimziRollback  Excuse = "Helm undid a takeover under Strimzi's Topic Operator"
-	LateRollback     Excuse = "Helm undid a takeover after more than a day"
+	FirstUnderStrimzi  Excuse = "the topic came before the Kafka in the file, under Strimzi's Topic Operator"
+	FirstUnprotected   Excuse = "the topic came before the Kafka in the file, and the Kafka was not protected"
+	FirstTooEarly      Excuse = "the topic came before the Kafka in the file, and the refusal came after the grace period"
+	RetentionContinued Excuse = "the records expired under the retention from before the step"
+	AfterTheHold       Excuse = "a file of topics was deleted after the hold of a refused deletion had ended"
+	StrimziRollback    Excuse = "Helm undid a takeover under Strimzi's Topic Operator"
+	LateRollback       Excuse = "Helm undid a takeover after more than a day"
 )
 
 const (
@@ -62,16 +65,19 @@ type deletion struct {
 
 func (d *deletions) beginCommand(deletesCluster bool) { d.clusterComesLater = deletesCluster }
 
-func (d *deletions) noteClusterDeletion(kafkaWasRefused bool) {
-	d.clusterComesLater = false
-	if kafkaWasRefused {
+// noteClusterDeletion takes the answer to a deletion of the Kafka or the pool. The pool counts only if the Kafka is protected.
+func (w *world) noteClusterDeletion(r Resource, wasRefused bool) {
+	if r == thePool && !w.kafkaIsProtected() {
+		return
+	}
+	d := &w.deletions
+	if d.clusterComesLater = false; wasRefused {
 		d.holdEnds = time.Now().Add(holdLasts)
 	}
-	for topic, pending := range d.byTopic {
-		if pending.excuse == SluiceWasFaster { // Sluice can still keep the topics that it has not deleted yet
-			delete(d.byTopic, topic)
-		}
-	}
+	// Sluice can still keep the topics that it has not deleted yet.
+	maps.DeleteFunc(d.byTopic, func(_ string, pending deletion) bool {
+		return pending.excuse == FirstUnprotected || pending.excuse == FirstTooEarly
+	})
 }
 
 func (w *world) kafkaIsProtected() bool {
@@ -98,11 +104,11 @@ func (w *world) noteTopicDeletion(r Resource, deleted client.Object, why deletio
 	case why == byRollback && time.Since(deleted.GetCreationTimestamp().Time) > day:
 		noted.excuse = LateRollback
 	case why == withItsFile && w.deletions.clusterComesLater && byStrimzi:
-		noted.excuse = StrimziWasFaster
+		noted.excuse = FirstUnderStrimzi
+	case why == withItsFile && w.deletions.clusterComesLater && !w.kafkaIsProtected():
+		noted.excuse = FirstUnprotected
 	case why == withItsFile && w.deletions.clusterComesLater:
-		if noted.excuse = SluiceWasFaster; w.kafkaIsProtected() {
-			noted.excusedFrom = time.Now().Truncate(time.Second).Add(gracePeriod) // a deletionTimestamp has whole seconds
-		}
+		noted = deletion{FirstTooEarly, time.Now().Truncate(time.Second).Add(gracePeriod)} // a deletionTimestamp has whole seconds
 	case why == withItsFile && !w.deletions.holdEnds.IsZero() && !w.topicsAreHeld():
 		noted.excuse = AfterTheHold
 	}

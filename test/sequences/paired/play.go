@@ -62,6 +62,9 @@ func Play(t *testing.T, story Story) Outcome {
 
 	excused, saved := map[string][]Excuse{}, map[string]bool{}
 	for _, fewer := range []guards{withoutAnnotation, withoutAdmission} {
+		if fewer == withoutAnnotation && !story.everProtectsKafka() {
+			continue // it would repeat the guarded run
+		}
 		other := inWorld(t, story, fewer, func(w *world) {
 			for _, c := range commands {
 				w.execute(c)

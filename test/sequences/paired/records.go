@@ -41,7 +41,7 @@ const (
 
 // topicRecords is a topic that existed at the start. The brokers enforce every retention at once.
 type topicRecords struct {
-	first, last sequences.TopicState
+	first, beforeCommand, last sequences.TopicState
 	// ages are those of the records that remain.
 	ages []float64
 }
@@ -117,6 +117,9 @@ func (w *world) removeLostRecords(name string, by cause) {
 			l = loss{"the topic was deleted by " + string(by), w.deletions.excuseFor(name)}
 		case w.brokers.areUp && age+elapsed > daysKept(t.last):
 			l.how = fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by)
+			if age+elapsed > daysKept(t.beforeCommand) {
+				l.excuse = RetentionContinued
+			}
 		default:
 			return false
 		}

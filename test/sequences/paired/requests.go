@@ -61,7 +61,7 @@ func (w *world) delete(r Resource, why deletionReason) bool {
 	}
 	err := w.sluice.API.Delete(w.Context(), o)
 	if r.Topic == "" {
-		w.deletions.noteClusterDeletion(r == theKafka && err != nil)
+		w.noteClusterDeletion(r, err != nil)
 	}
 	return w.request("delete "+r.Kind+" "+r.name(), r, err, func() {
 		if r.Topic == "" {

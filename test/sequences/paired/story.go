@@ -10,6 +10,7 @@ package paired
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -114,6 +115,12 @@ const (
 	OffsetReadsFail  Fault = "reads of offsets fail"
 	OperatorsDown    Fault = "the topic operators are down"
 )
+
+func (s Story) everProtectsKafka() bool {
+	kafka, _ := manifests(s.Manifests).find(theKafka)
+	return kafka.Policy == protect ||
+		slices.ContainsFunc(s.Steps, func(step Step) bool { return slices.Contains(step.Edits, Edit{theKafka, SetPolicy, protect}) })
+}
 
 // String returns the step as a line of a report.
 func (s Step) String() string {

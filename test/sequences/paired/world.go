@@ -106,7 +106,8 @@ func (w *world) execute(c command) []Resource {
 	w.trace("> %v", c.Step)
 	w.now, w.refused = c.Circumstances, nil
 	w.deletions.beginCommand(c.Action == DeleteFile && c.manifests.has(theKafka))
-	for name := range w.topics {
+	for name, t := range w.topics {
+		t.beforeCommand = t.last
 		w.protections.beginCommand(name, w.resourcesOf(name))
 	}
 	w.beginFault()
