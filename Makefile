@@ -350,6 +350,7 @@ test-gitops: build previous ## Follow the GitOps guide with the real Argo CD and
 .PHONY: test-protection
 test-protection: test-assets ## Search for steps that delete records of a protected topic; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
 	go test ./test/sequences -v -count=1 $(LIMIT) -sequences 10000
+	go test ./test/sequences/paired -v -count=1 $(LIMIT) -stories 10000
 	go test -tags strimzi ./test/integration -v -count=1 $(LIMIT) $(KEEP_LOGS) -sequences 100 \
 	  -run '^TestProtectedTopicLosesNoRecords(OnAReal$(if $(STRIMZI_HOME),|BesideStrimzi))' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
 

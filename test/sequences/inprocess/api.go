@@ -81,6 +81,16 @@ func (a *API) allOf(kind string) []client.Object {
 	return all
 }
 
+// Find returns a copy of an object, or nil if it does not exist.
+func (a *API) Find(kind string, key client.ObjectKey) client.Object {
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	if o, found := a.objects[objectID{kind, key}]; found {
+		return clone(o)
+	}
+	return nil
+}
+
 // Get implements client.Reader.
 func (a *API) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
 	o, err := a.stored(objectID{kindOf(into), key})

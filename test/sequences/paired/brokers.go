@@ -45,6 +45,9 @@ func (w *world) stopBrokers() {
 	synctest.Wait()
 	w.brokers.areUp = false
 	w.updateFaults()
+	if w.strimzi != nil {
+		w.startStrimzi() // it comes back with the brokers, without its memory
+	}
 	if w.story.DeleteClaim {
 		for name := range w.brokers.Topics() {
 			w.brokers.RemoveTopic(name)

@@ -18,10 +18,14 @@ func (w *world) startOperators() {
 	w.stopSluice, err = w.sluice.StartController(w.Context())
 	w.must(err)
 	if w.story.Operator == sequences.Strimzi {
-		kafka := observedKafka{w.brokers.Admin, func() { w.observe(byStrimzi) }}
-		w.strimzi = &sequences.StrimziModel{Client: w.sluice.API, Kafka: kafka, Namespace: kafkaNamespace}
+		w.startStrimzi()
 	}
 	sleep(time.Millisecond)
+}
+
+func (w *world) startStrimzi() {
+	kafka := observedKafka{w.brokers.Admin, func() { w.observe(byStrimzi) }}
+	w.strimzi = &sequences.StrimziModel{Client: w.sluice.API, Kafka: kafka, Namespace: kafkaNamespace}
 }
 
 func (w *world) stopOperators() {

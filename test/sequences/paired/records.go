@@ -44,6 +44,20 @@ type topicRecords struct {
 	first, beforeCommand, last sequences.TopicState
 	// ages are those of the records that remain.
 	ages []float64
+	// refusedDuplicates are the retentions of the second resources for this topic whose creation was refused.
+	refusedDuplicates []Retention
+}
+
+// excuseForExpiry takes the age that a record has as the retention deletes it.
+func (t *topicRecords) excuseForExpiry(age float64, by cause) Excuse {
+	wouldKeep := func(r Retention) bool { return r != Inherited && r != Typo && age <= daysIn(r.milliseconds()) }
+	switch {
+	case age > daysKept(t.beforeCommand):
+		return RetentionContinued
+	case by == byDefault && slices.ContainsFunc(t.refusedDuplicates, wouldKeep):
+		return RefusedDuplicate
+	}
+	return ""
 }
 
 // writeRecords fills every topic with the records that its retention keeps.
@@ -78,8 +92,10 @@ func (w *world) stateOf(t fake.Topic) sequences.TopicState {
 	}
 }
 
-func daysKept(state sequences.TopicState) float64 {
-	ms, err := strconv.ParseFloat(state.Effective[topicRetention], 64)
+func daysKept(state sequences.TopicState) float64 { return daysIn(state.Effective[topicRetention]) }
+
+func daysIn(milliseconds string) float64 {
+	ms, err := strconv.ParseFloat(milliseconds, 64)
 	if err != nil || ms < 0 {
 		return math.Inf(1)
 	}
@@ -116,10 +132,7 @@ func (w *world) removeLostRecords(name string, by cause) {
 		case t.last.ID != t.first.ID:
 			l = loss{"the topic was deleted by " + string(by), w.deletions.excuseFor(name)}
 		case w.brokers.areUp && age+elapsed > daysKept(t.last):
-			l.how = fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by)
-			if age+elapsed > daysKept(t.beforeCommand) {
-				l.excuse = RetentionContinued
-			}
+			l = loss{fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by), t.excuseForExpiry(age+elapsed, by)}
 		default:
 			return false
 		}

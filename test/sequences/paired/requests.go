@@ -13,12 +13,7 @@ import (
 
 // get returns nil if the resource does not exist.
 func (w *world) get(r Resource) client.Object {
-	o := w.story.newObject(r)
-	err := w.sluice.API.Get(w.Context(), client.ObjectKeyFromObject(o), o)
-	if w.must(client.IgnoreNotFound(err)); err != nil {
-		return nil
-	}
-	return o
+	return w.sluice.API.Find(r.Kind, client.ObjectKey{Namespace: w.story.namespaceOf(r.File), Name: r.name()})
 }
 
 // resourcesOf returns the KafkaTopics that name a topic.
@@ -41,7 +36,11 @@ func (w *world) apply(m Manifest) bool {
 	}
 	o := w.story.newObject(m.Resource)
 	m.writeTo(o)
-	return w.request("create "+m.String(), m.Resource, w.sluice.API.Create(w.Context(), o), func() { w.noteWrite(m.Resource, nil, o) })
+	err := w.sluice.API.Create(w.Context(), o)
+	if t := w.topics[m.Topic]; err != nil && t != nil && len(w.resourcesOf(m.Topic)) > 0 {
+		t.refusedDuplicates = append(t.refusedDuplicates, m.Retention)
+	}
+	return w.request("create "+m.String(), m.Resource, err, func() { w.noteWrite(m.Resource, nil, o) })
 }
 
 // update edits a resource that exists, and reports whether that was accepted.
