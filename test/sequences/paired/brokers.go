@@ -42,7 +42,6 @@ func (k observedKafka) DeleteTopics(ctx context.Context, topics []kafka.TopicDel
 
 // stopBrokers follows the deletion of the Kafka or the pool.
 func (w *world) stopBrokers() {
-	synctest.Wait()
 	w.brokers.areUp = false
 	w.updateFaults()
 	if w.strimzi != nil {
@@ -82,7 +81,11 @@ func (w *world) reconcileCluster() {
 	}
 	w.brokers.areUp = true
 	w.updateFaults()
-	w.observe(byDefault)
+	if wereUp {
+		w.observe(byDefault)
+	} else {
+		w.observe(byNewKafka)
+	}
 	w.protections.noteDefaultsArrived()
 	w.report(k, pool, apiv1.Condition{Type: apiv1.ConditionReady, Status: "True"})
 	if !wereUp {

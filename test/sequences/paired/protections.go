@@ -11,6 +11,7 @@ import (
 // The exceptions in docs/explanation/guarantees.md that let a protected topic lose records. None excuses a write by Sluice.
 const (
 	DefaultWasPending Excuse = "a shorter default had been accepted before the protection began"
+	KafkaRecreated    Excuse = "an unprotected Kafka was deleted, and recreated with a shorter default"
 	ProtectedLate            = Excuse(sequences.ProtectedLate)
 	DefaultRaised            = Excuse(sequences.DefaultRaised)
 )
@@ -73,6 +74,8 @@ func (w *world) judgeProtection(topic string, by cause, before, after sequences.
 	case !p.isOn && (!p.liftedWithEdit || !isEdit):
 	case by == byDefault && p.defaultWasPending:
 		w.Excuses = append(w.Excuses, DefaultWasPending)
+	case by == byNewKafka:
+		w.Excuses = append(w.Excuses, KafkaRecreated)
 	case by == byStrimzi && p.notYetApplied:
 		w.Excuses = append(w.Excuses, ProtectedLate)
 	case by == byStrimzi && p.defaultRaised && isEdit && before.Own[topicRetention] == "":

@@ -35,6 +35,7 @@ const (
 	bySluice    cause = "a write by Sluice"
 	byStrimzi   cause = "a write by Strimzi"
 	byDefault   cause = "a new default"
+	byNewKafka  cause = "the defaults of a recreated Kafka"
 	byLostDisks cause = "the deletion of the disks"
 	byTime      cause = "time"
 )
@@ -115,7 +116,7 @@ func (w *world) observe(by cause) {
 			w.trace("%s: %s, by %s", name, what, by)
 			w.judgeProtection(name, by, before, t.last, what)
 		}
-		if by == byDefault && daysKept(t.last) > daysKept(before) {
+		if (by == byDefault || by == byNewKafka) && daysKept(t.last) > daysKept(before) {
 			w.protections.noteRaisedDefault(name)
 		}
 		w.removeLostRecords(name, by)

@@ -2,6 +2,7 @@ package paired
 
 import (
 	"errors"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -59,6 +60,7 @@ func (w *world) delete(r Resource, why deletionReason) bool {
 		return true
 	}
 	err := w.sluice.API.Delete(w.Context(), o)
+	synctest.Wait() // admission may have slept, and woken up together with the topic controller
 	if r.Topic == "" {
 		w.noteClusterDeletion(r, err != nil)
 	}

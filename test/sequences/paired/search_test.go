@@ -9,7 +9,7 @@ import (
 )
 
 var (
-	count     = flag.Uint64("stories", 400, "number of stories that the search plays")
+	count     = flag.Uint64("stories", 500, "number of stories that the search plays")
 	firstSeed = flag.Uint64("first-seed", 0, "seed of the first story")
 	reported  = flag.Int("failures", 3, "number of failures after which the search ends")
 )

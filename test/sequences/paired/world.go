@@ -45,8 +45,8 @@ type world struct {
 	now     Circumstances
 	refused []Resource
 
-	// mu is held while Kafka is observed, which also happens in the goroutines of the topic controller. These goroutines run
-	// only while the story sleeps, so the story itself needs no lock.
+	// mu is held while Kafka is observed, which also happens in the goroutines of the topic controller. These goroutines write
+	// to Kafka only while the story sleeps, so the story itself needs no lock.
 	mu          sync.Mutex
 	topics      map[string]*topicRecords
 	protections protections
