@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,6 +74,15 @@ func (s *Sluice) EnableAdmission() error {
 	return webhooks.Add(m, options)
 }
 
+// dial lets entries connect first. If an entry leads to a Kafka whose topics Sluice manages too, the Kafka's connection works
+// until the entry displaces it, and runs that are compared must not differ in who wins that race.
+func (s *Sluice) dial(cluster connection.Cluster) (connection.Clients, error) {
+	if cluster.Kafka != nil {
+		<-time.After(time.Microsecond)
+	}
+	return connection.Clients{Admin: s.Kafka}, nil
+}
+
 // StartController starts a topic controller without any memory. stop returns when the controller has ended.
 func (s *Sluice) StartController(ctx context.Context) (stop func() error, err error) {
 	m, options := s.newManager(), topic.Options{Kafkas: true, UseFinalizers: true, DeletionHoldLease: holdLease}
@@ -81,8 +91,7 @@ func (s *Sluice) StartController(ctx context.Context) (stop func() error, err er
 			Name: e.Name, Namespaces: e.Namespaces, BootstrapServers: e.BootstrapServers, LeadsTo: e.kafkas(),
 		})
 	}
-	dial := func(connection.Cluster) (connection.Clients, error) { return connection.Clients{Admin: s.Kafka}, nil }
-	if err := topic.Add(m, options, dial); err != nil {
+	if err := topic.Add(m, options, s.dial); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(logr.NewContext(ctx, logr.Discard()))
