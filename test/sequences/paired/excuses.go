@@ -27,6 +27,7 @@ const (
 	FirstTooEarly      Excuse = "the topic came before the Kafka in the file, and the refusal came after the grace period"
 	RetentionContinued Excuse = "the records expired under the retention from before the step"
 	RefusedDuplicate   Excuse = "a shorter default reached a topic for which a second resource with a retention had been refused"
+	DefaultAccepted    Excuse = "a shorter default was accepted, which admission refused in the other run"
 	AfterTheHold       Excuse = "a file of topics was deleted after the hold of a refused deletion had ended"
 	StrimziRollback    Excuse = "Helm undid a takeover under Strimzi's Topic Operator"
 	LateRollback       Excuse = "Helm undid a takeover after more than a day"

@@ -28,6 +28,8 @@ func (r Retention) in(perDay int64) string {
 	return string(r)
 }
 
+func (r Retention) minutes() string { return r.in(int64(day.Minutes())) }
+
 func (r Retention) milliseconds() string { return r.in(day.Milliseconds()) }
 
 // Resource identifies a manifest. Only a KafkaTopic has a Topic.

@@ -91,7 +91,7 @@ func (s Story) newKafka(meta metav1.ObjectMeta) *apiv1.Kafka {
 func (m Manifest) writeTo(o client.Object) {
 	switch o := o.(type) {
 	case *apiv1.Kafka:
-		setConfig(&o.Spec.Kafka.Config, defaultRetention, m.Retention.in(int64(day.Minutes())))
+		setConfig(&o.Spec.Kafka.Config, defaultRetention, m.Retention.minutes())
 	case *apiv1.KafkaTopic:
 		setConfig(&o.Spec.Config, topicRetention, m.Retention.milliseconds())
 	}

@@ -43,6 +43,8 @@ func (o *Outcome) violate(v Violation, details string) {
 type run struct {
 	Outcome
 	lost map[record]loss
+	// refusedDefaults are the defaults, in minutes, of the refused updates of the Kafka.
+	refusedDefaults []string
 }
 
 // Play plays a story with all guards, without the Kafka's annotation, and without admission, and compares the results.
@@ -75,7 +77,11 @@ func Play(t *testing.T, story Story) Outcome {
 			saved[r.topic] = true
 		}
 		for _, r := range onlyIn(lost, other.lost) {
-			switch l := lost[r]; {
+			l := lost[r]
+			if l.excuse == "" && slices.Contains(other.refusedDefaults, l.newDefault) {
+				l.excuse = DefaultAccepted
+			}
+			switch {
 			case l.excuse == "" && outcome.Violation == "":
 				outcome.violate(GuardCostRecords, fmt.Sprintf("%s lost its record of %v days, because %s, and keeps it %s", r.topic, r.age, l.how, fewer))
 				outcome.Trace = slices.Concat(outcome.Trace, []string{string(fewer) + ":"}, other.Trace)

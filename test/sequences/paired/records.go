@@ -26,6 +26,8 @@ type record struct {
 type loss struct {
 	how    string
 	excuse Excuse
+	// newDefault is the default, in minutes, whose arrival deleted the record, if any.
+	newDefault string
 }
 
 // cause is what has changed Kafka.
@@ -131,9 +133,12 @@ func (w *world) removeLostRecords(name string, by cause) {
 		case t.last.ID != t.first.ID && by == byLostDisks:
 			l.how = "the disks were deleted"
 		case t.last.ID != t.first.ID:
-			l = loss{"the topic was deleted by " + string(by), w.deletions.excuseFor(name)}
+			l.how, l.excuse = "the topic was deleted by "+string(by), w.deletions.excuseFor(name)
 		case w.brokers.areUp && age+elapsed > daysKept(t.last):
-			l = loss{fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by), t.excuseForExpiry(age+elapsed, by)}
+			l.how, l.excuse = fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by), t.excuseForExpiry(age+elapsed, by)
+			if by == byDefault {
+				l.newDefault = w.brokers.defaultMinutes
+			}
 		default:
 			return false
 		}

@@ -33,7 +33,11 @@ func (w *world) apply(m Manifest) bool {
 		m.Policy = ""
 	}
 	if w.get(m.Resource) != nil {
-		return w.update(m.Resource, "update "+m.String(), m.writeTo)
+		accepted := w.update(m.Resource, "update "+m.String(), m.writeTo)
+		if m.Resource == theKafka && !accepted {
+			w.refusedDefaults = append(w.refusedDefaults, m.Retention.minutes())
+		}
+		return accepted
 	}
 	o := w.story.newObject(m.Resource)
 	m.writeTo(o)
