@@ -61,10 +61,16 @@ func (c *cluster) tool(program string, manifests []byte, args ...string) outcome
 	if err != nil {
 		c.t.Fatal(err)
 	}
+	return c.toolAt(path, manifests, args...)
+}
+
+// toolAt is tool for the program at a path.
+func (c *cluster) toolAt(path string, manifests []byte, args ...string) outcome {
+	c.t.Helper()
 	cmd := exec.CommandContext(c.t.Context(), path, args...)
 	cmd.Env, cmd.Stdin = append(cmd.Environ(), "KUBECONFIG="+c.plane.Kubeconfig), bytes.NewReader(manifests)
 	out, err := cmd.CombinedOutput()
-	c.t.Logf("$ %s %s\n%s", program, strings.Join(args, " "), out)
+	c.t.Logf("$ %s %s\n%s", filepath.Base(path), strings.Join(args, " "), out)
 	return outcome{string(out), err}
 }
 
@@ -76,6 +82,12 @@ func (c *cluster) kubectlWith(manifests []byte, args ...string) outcome {
 // helmWith installs or upgrades the release of the cluster, whose chart consists of the manifests.
 func (c *cluster) helmWith(manifests []byte, command string, args ...string) outcome {
 	c.t.Helper()
+	return c.tool(harness.HelmCommand, nil, slices.Concat([]string{command, "cluster", c.chartOf(manifests), "--namespace", namespace}, args)...)
+}
+
+// chartOf returns the folder of a new chart that consists of the manifests.
+func (c *cluster) chartOf(manifests []byte) string {
+	c.t.Helper()
 	chart := filepath.Join(c.t.TempDir(), "chart")
 	if err := os.CopyFS(chart, fstest.MapFS{
 		"Chart.yaml":             {Data: []byte("{apiVersion: v2, name: cluster, version: 1.0.0}")},
@@ -83,7 +95,7 @@ func (c *cluster) helmWith(manifests []byte, command string, args ...string) out
 	}); err != nil {
 		c.t.Fatal(err)
 	}
-	return c.tool(harness.HelmCommand, nil, slices.Concat([]string{command, "cluster", chart, "--namespace", namespace}, args)...)
+	return chart
 }
 
 func (c *cluster) succeeds(o outcome) {

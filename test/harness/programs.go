@@ -20,6 +20,7 @@ const (
 var (
 	Programs = programs.Programs
 	Program  = programs.Program
+	Helm3    = programs.Helm3
 	Root     = programs.Root
 	CacheDir = programs.CacheDir
 	Step     = programs.Step

@@ -18,7 +18,7 @@ var argoCDReleases = []condaRelease{
 	{of: "ArgoCD", version: "3.4.3", packages: []string{"argocd-cli"}, programs: []string{ArgoCDCommand}},
 	{of: "Redis", version: "8.8.0", packages: []string{"redis-server"}, programs: []string{Redis}},
 	{of: "Kustomize", version: "5.8.1", packages: []string{"kustomize"}, programs: []string{Kustomize}},
-	{of: "Helm", version: "3.19.0", packages: []string{"kubernetes-helm"}, programs: []string{HelmCommand}},
+	condaHelm3,
 }
 
 // ArgoCD returns the paths of Argo CD and of the programs that it needs, by name. They come only from conda-forge, whatever EnvPrebuilt says.
