@@ -205,7 +205,7 @@ ON_REAL_PARTS = $(TESTSUM) --format testname -- $(REAL_FLAGS)
 # except the nightly ones below, so a new one starts there.
 QUICK_INTEGRATION := ^TestAdmissionWebhooksRefuse|^TestTopicsInKafkaFollow/^(conflicts|options)$$|^TestDrainingMoves/^by_the_command$$
 # make test-long has the end-to-end tests whose names are "Test" and one of these prefixes. The others are left to make test-e2e.
-LONG_E2E          := ScaleDownDrains|EveryDocumentedCommand|DocCodeBlock|ScalingAndRebalancing|Rolling|TLS|AutoRebalanceMoves|CancelingAScaleDown|FakeKubelet
+LONG_E2E          := ScaleDownDrains|EveryDocumentedCommand|DocCodeBlock|ScalingAndRebalancing|Rolling|TLS|AutoRebalanceMoves|CancelingAScaleDown|FakeKubelet|Mistakes
 # So are these scenes of the tests above, which take minutes each.
 NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestScalingAndRebalancing/demotion
 # These integration tests take minutes each, and are left to make test-integration and make test-versions.

@@ -60,8 +60,8 @@ jobs:
           crane export "quay.io/strimzi/kafka:$VERSION-kafka-$KAFKA" - | tar -x --strip-components=1 opt/kafka
           helm pull oci://quay.io/strimzi-helm/strimzi-kafka-operator --version "$VERSION" --untar
           echo "STRIMZI_HOME=$PWD" >> "$GITHUB_ENV"
-      - name: Install micromamba, which fetches Argo CD
-        if: matrix.target == 'test-gitops'
+      - name: Install micromamba, which fetches Argo CD and Helm 3
+        if: matrix.target == 'test-gitops' || matrix.target == 'test-protection'
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
           ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" "$RUNNER_TEMP/bin/micromamba"
