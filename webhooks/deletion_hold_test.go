@@ -98,6 +98,19 @@ func TestUnreadableLeaseBlocksTheDeletionOfTopicsOnlyInAProtectedKafka(t *testin
 	}
 }
 
+func TestHoldContinuesWhileTheKafkaCannotBeReadFromTheAPIServer(t *testing.T) {
+	t.Parallel()
+	kafka := kafkaYAML(protect, 168, "", ready)
+	e := newEnv(t, nil, kafka)
+	e.want("the Kafka", kafkaProtected, e.review(kafka, ""))
+	e.apiServer = interceptor.NewClient(e.api, interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return errors.New("no answer")
+		},
+	})
+	e.want("the topic", held, e.review(topicYAML("my-cluster/kafka/orders", "", ""), ""))
+}
+
 func TestRefusalThatCannotBeRecordedWarnsAndStillHoldsOnItsReplica(t *testing.T) {
 	t.Parallel()
 	kafka := kafkaYAML(protect, 168, "", ready)

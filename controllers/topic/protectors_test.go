@@ -56,13 +56,20 @@ func TestProtectedResourceBesideAKafkaProtectsItsTopicFromAnExternalCluster(t *t
 func TestProtectedResourceOfATeamProtectsItsTopicFromALoopThatStartsLater(t *testing.T) {
 	e := newKafkasEnv(t, func(o *Options) { o.Clusters[0].LeadsTo = []key{{Namespace: "ns", Name: "k"}} })
 	e.Create(protectorIn("ns", "east"))
+	// An informer reports only the resources that change, whereas sync would report the protector to the new loop too.
+	e.unwatched = true
+	reconcileOrders := func() {
+		e.c.onTopicChanged(e.Get("orders"), false)
+		e.turn()
+	}
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	e.Create(aTopic("orders", fake.InCluster("k")))
-	e.turn()
+	reconcileOrders()
 	e.WantReady("orders")
+	reconcileOrders()
 	e.Delete("orders")
-	e.turn()
+	reconcileOrders()
 	if e.Exists("orders") || e.CountEvents("TopicKept") != 1 || e.CountEvents("TopicDeleted") != 0 {
 		t.Errorf("the resource exists: %v; Events: %q", e.Exists("orders"), e.Events)
 	}

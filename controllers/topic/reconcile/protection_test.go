@@ -214,6 +214,19 @@ func TestChangeThatDeletesRecordsCausesAnEventUnlessKafkaRefusesIt(t *testing.T)
 	}
 }
 
+// Kafka may still apply a request that it has answered with REQUEST_TIMED_OUT.
+func TestChangeThatDeletesRecordsCausesAnEventIfKafkaAnswersWithATimeout(t *testing.T) {
+	e := newEnv(t)
+	e.Create(aTopic("orders", config("retention.ms", thirtyDays)))
+	e.settle()
+	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrTimedOut
+	e.Change("orders", config("retention.ms", oneDay))
+	e.turn()
+	if e.CountEvents("ConfigDeletesRecords") != 1 || !strings.Contains(e.Events[0], "Kafka has not confirmed this yet") {
+		t.Errorf("Events: %q", e.Events)
+	}
+}
+
 func TestProtectedTopicInheritsADefaultOnlyOnceItsKafkaIsReady(t *testing.T) {
 	for name, route := range map[string]func(*env){"beside the Kafka": ofAKafka, "through an entry": throughAnEntry} {
 		t.Run(name, func(t *testing.T) {
@@ -273,5 +286,18 @@ func TestResettingRetentionToAShorterDefaultCausesAnEvent(t *testing.T) {
 	e.settle()
 	if e.CountEvents("ConfigDeletesRecords") != 1 {
 		t.Errorf("Events: %q", e.Events)
+	}
+}
+
+func TestHeldBackChangeMentionsTheExceptListOnlyIfThereArePolicies(t *testing.T) {
+	for _, hasPolicies := range []bool{false, true} {
+		e := newEnv(t, func(e *env) { e.config.HasPolicies = hasPolicies })
+		e.Create(aTopic("orders", protected, config("retention.ms", thirtyDays)))
+		e.settle()
+		e.Change("orders", config("retention.ms", oneDay))
+		e.settle()
+		if message := e.WantReason("orders", apiv1.ReasonConfigHeldBack); strings.Contains(message, `"except" list`) != hasPolicies {
+			t.Errorf("with HasPolicies %v: %s", hasPolicies, message)
+		}
 	}
 }

@@ -25,6 +25,22 @@ func TestErrorSuggestsAnExceptionWhenRequiredDeletionProtectionIsRemoved(t *test
 	}
 }
 
+func TestErrorSuggestsAnExceptionWhenAnExistingResourceThatMustBeProtectedBecomesUnmanaged(t *testing.T) {
+	set, err := Parse("f", strings.NewReader("policies: [{name: p, protected: true}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	protected := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}}}
+	unmanaged := protected.DeepCopy()
+	unmanaged.Annotations[apiv1.AnnotationManaged] = "false"
+	for _, old := range []*apiv1.KafkaTopic{nil, protected} {
+		found := set.Check(Request{Topic: unmanaged, Old: old, Cluster: effective.Cluster{Defaults: effective.BuiltIn}})
+		if len(found) != 1 || found[0].Key != apiv1.AnnotationManaged || strings.Contains(found[0].Message(), `"except" list`) != (old != nil) {
+			t.Errorf("after %v: got %+v", old, found)
+		}
+	}
+}
+
 func BenchmarkFiftyMatchingPolicies(b *testing.B) {
 	text := "policies:\n"
 	for i := range 50 {
