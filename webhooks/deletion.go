@@ -38,18 +38,19 @@ func (h *handler) handleDeletion(ctx context.Context, req admission.Request, raw
 		return admission.Allowed("") // an object that cannot be decoded must remain deletable
 	}
 	result, err := h.validator.validateDeletion(ctx, object)
+	var resp admission.Response
 	switch {
 	case err == nil, len(result.Refusals) > 0:
-		resp := h.respond(req, object.GetName(), result)
-		if !resp.Allowed {
-			return resp.WithWarnings(h.holdTopics(ctx, req, object)...)
-		}
-		return resp
+		resp = h.respond(req, object.GetName(), result)
 	case h.kind == apiv1.KindKafkaNodePool, errors.Is(err, errHoldUnknown):
-		return h.refuseAsUnavailable(object.GetName(), err)
+		resp = h.refuseAsUnavailable(object.GetName(), err)
+	default:
+		resp = h.allowUnchecked(req, object.GetName(), "metadata.name", "Sluice could not check whether this deletes protected data: "+err.Error())
 	}
-	return h.allowUnchecked(req, object.GetName(), "metadata.name",
-		"Sluice could not check whether this deletes protected data: "+err.Error())
+	if resp.Allowed {
+		return resp
+	}
+	return resp.WithWarnings(h.holdTopics(ctx, req, object)...)
 }
 
 // decodeDeletedObject decodes the object of a deletion request. For built-in Kubernetes kinds, it decodes only the metadata. It

@@ -143,3 +143,17 @@ func TestRefusedDeletionOfAProtectedKafkasControllersHoldsItsTopics(t *testing.T
 		})
 	}
 }
+
+func TestControllersThatCannotBeCheckedStillHoldTheTopicsOfAProtectedKafka(t *testing.T) {
+	t.Parallel()
+	pool := strings.Replace(poolYAML(deletedDisk), "[broker]", "[controller]", 1)
+	e := newEnv(t, nil, kafkaYAML(protect, 168, "", ready), pool)
+	failing := *e
+	failing.apiServer = interceptor.NewClient(e.api, interceptor.Funcs{
+		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+			return errors.New("no answer")
+		},
+	})
+	e.want("the pool", "unavailable", failing.review(pool, ""))
+	e.want("the topic", held, e.review(topicYAML("my-cluster/kafka/orders", "", ""), ""))
+}
