@@ -86,14 +86,17 @@ func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.
 		}
 		protected.must(t, protected.patch(t, protected.kafka, protect))
 	})
-	t.Run("a protected topic protects its disks, but not its namespace", func(t *testing.T) {
+	t.Run("a protected topic protects its disks, and causes a warning for its namespace", func(t *testing.T) {
 		other.must(t, func() error {
 			return other.Create(t.Context(), object(t, []byte(cases.Short("sluice.dev/deletion-policy: protect").Topic("orders")), other.namespace))
 		})
 		other.awaitAnswer(t, func() error { return other.Delete(t.Context(), other.kafka, client.DryRunAll) }, func(refusals, _ []cases.Said) bool {
 			return slices.Equal(rulesOf(refusals), []string{"kafka-deletion-protected-topics"})
 		})
-		other.deletionGets(t, other.itsNamespace())
+		refusals, warnings, err := other.ask(func() error { return other.Delete(t.Context(), other.itsNamespace(), client.DryRunAll) })
+		if err != nil || len(refusals) > 0 || !slices.Equal(rulesOf(warnings), []string{"namespace-protected-deletion"}) {
+			t.Errorf("deleting the namespace: refused with %q, warned of %q: %v", refusals, warnings, err)
+		}
 	})
 	t.Run("a protected topic protects the disks of a pool until its brokers are gone", func(t *testing.T) {
 		other.must(t, other.patch(t, other.kafka, `{"metadata":{"annotations":{"`+apiv1.AnnotationSkipScaleDownCheck+`":"true"}}}`))

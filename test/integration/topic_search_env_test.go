@@ -170,8 +170,10 @@ func (w *realWorld) Publish(brokerConfigs sequences.Fields) {
 	w.alterBrokers(changes)
 	w.awaitBroker()
 	k := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: w.ns, Name: sequences.Cluster}}
+	w.must(client.IgnoreNotFound(w.kube.Get(w.Context(), client.ObjectKeyFromObject(k), k)))
 	w.must(client.IgnoreNotFound(harness.EditStatus(w.Context(), w.kube, k, func() {
 		k.Status.Listeners = []apiv1.ListenerStatus{{Name: "plain", BootstrapServers: strings.Join(w.kafka.BootstrapServers, ",")}}
+		sequences.MarkReady(k)
 	})))
 }
 

@@ -84,6 +84,12 @@ func (w *simulated) Publish(brokerConfigs Fields) {
 	for name, value := range brokerConfigs {
 		w.kafka.SetBrokerOption(name, value)
 	}
+	k := &apiv1.Kafka{}
+	err := w.api.Get(w.ctx, client.ObjectKey{Namespace: w.namespace, Name: Cluster}, k)
+	if MarkReady(k); err == nil {
+		err = w.api.Update(w.ctx, k)
+	}
+	w.must(client.IgnoreNotFound(err))
 }
 
 // Run implements World.

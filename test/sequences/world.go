@@ -6,6 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
@@ -33,6 +34,12 @@ type World interface {
 	Settle(observe func())
 	// Begin enables admission, and may write records to the topics.
 	Begin()
+}
+
+// MarkReady gives a Kafka the status that says that its brokers have its current spec.
+func MarkReady(k *apiv1.Kafka) {
+	k.Status.ObservedGeneration = k.Generation
+	k.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True", LastTransitionTime: "2026-01-01T00:00:00Z"}}
 }
 
 // Admin is the part of the Kafka client that the scenarios and the model of Strimzi use.
