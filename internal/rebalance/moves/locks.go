@@ -43,6 +43,27 @@ func (h Holder) Busy() error {
 type Locks struct {
 	mu       sync.Mutex
 	clusters map[string]*clusterLock
+	// parent and owner are set in the result of For. parent has the state.
+	parent *Locks
+	owner  string
+}
+
+// For returns the locks for an owner that is known to have brokers of its own, such as a Kafka resource. Two such owners never
+// block each other, even if they report the same cluster ID, as they do after a backup was restored into a second namespace.
+// Operations that use l itself block, and wait for, all operations with their cluster ID.
+func (l *Locks) For(owner string) *Locks { return &Locks{parent: cmp.Or(l.parent, l), owner: owner} }
+
+// lockState locks the mutex of the Locks that has the state, and returns that Locks.
+func (l *Locks) lockState() *Locks {
+	state := cmp.Or(l.parent, l)
+	state.mu.Lock()
+	return state
+}
+
+// mayShareBrokersWith reports whether the operations of l and those of another owner with the same cluster ID may work on the
+// same cluster.
+func (l *Locks) mayShareBrokersWith(owner string) bool {
+	return l.owner == "" || owner == "" || l.owner == owner
 }
 
 type clusterLock struct {
@@ -50,13 +71,14 @@ type clusterLock struct {
 	holders []admittedHolder
 	// lastRefused is the name of the last holder that Lock has turned away.
 	lastRefused string
-	// turnMutex is a mutex that can be waited for with a context. The channel has an element while a holder is between
-	// reading partitions and reassigning them: see BeginTurn.
-	turnMutex chan struct{}
+	// turns has a channel for each owner with a holder that is between reading partitions and reassigning them: see BeginTurn.
+	// The channel is closed when the turn ends.
+	turns map[string]chan struct{}
 }
 
 type admittedHolder struct {
 	Holder
+	owner string
 	// interruptedBy is the operation for which the holder has to stop, if any.
 	interruptedBy Holder
 }
@@ -67,15 +89,15 @@ type admittedHolder struct {
 // A caller that has the priority to interrupt another operation still has to wait: that operation learns from InterruptedBy
 // that it has to stop and release the lock.
 func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.clusters == nil {
-		l.clusters = map[string]*clusterLock{}
+	state := l.lockState()
+	defer state.mu.Unlock()
+	if state.clusters == nil {
+		state.clusters = map[string]*clusterLock{}
 	}
-	c := l.clusters[cluster]
+	c := state.clusters[cluster]
 	if c == nil {
-		c = &clusterLock{turnMutex: make(chan struct{}, 1)}
-		l.clusters[cluster] = c
+		c = &clusterLock{turns: map[string]chan struct{}{}}
+		state.clusters[cluster] = c
 	}
 	ownIndex := c.index(h.Name)
 	if ownIndex >= 0 && c.holders[ownIndex].Holder == h {
@@ -84,7 +106,7 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	for i := range c.holders {
 		other := &c.holders[i]
 		priority := h.Mover.PriorityOver(other.Mover)
-		if i == ownIndex || priority == RunsBeside {
+		if i == ownIndex || priority == RunsBeside || !l.mayShareBrokersWith(other.owner) {
 			continue
 		}
 		if priority == Interrupts {
@@ -99,7 +121,7 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 	if ownIndex >= 0 {
 		c.holders[ownIndex].Holder = h
 	} else {
-		c.holders = append(c.holders, admittedHolder{Holder: h})
+		c.holders = append(c.holders, admittedHolder{Holder: h, owner: l.owner})
 	}
 	return Holder{}, true
 }
@@ -114,9 +136,9 @@ func (c *clusterLock) index(name string) int {
 
 // InterruptedBy returns the operation for which a holder has to stop and release its lock, if there is one.
 func (l *Locks) InterruptedBy(cluster, name string) (other Holder, interrupted bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	c := l.clusters[cluster]
+	state := l.lockState()
+	defer state.mu.Unlock()
+	c := state.clusters[cluster]
 	if i := c.index(name); i >= 0 {
 		other = c.holders[i].interruptedBy
 	}
@@ -125,13 +147,13 @@ func (l *Locks) InterruptedBy(cluster, name string) (other Holder, interrupted b
 
 // Release releases the lock of a cluster, if the holder with this name has it.
 func (l *Locks) Release(cluster, name string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	c := l.clusters[cluster]
+	state := l.lockState()
+	defer state.mu.Unlock()
+	c := state.clusters[cluster]
 	if i := c.index(name); i >= 0 {
 		c.holders = slices.Delete(c.holders, i, i+1)
 		if len(c.holders) == 0 {
-			delete(l.clusters, cluster)
+			delete(state.clusters, cluster)
 		}
 	}
 }
@@ -142,18 +164,38 @@ func (l *Locks) Release(cluster, name string) {
 // Turns must not overlap, because Kafka has no conditional reassignment: a change of leaders would overwrite a reassignment
 // that another holder had started between the read and the write.
 func (l *Locks) BeginTurn(ctx context.Context, cluster string) (endTurn func(), err error) {
-	l.mu.Lock()
-	c := l.clusters[cluster]
-	l.mu.Unlock()
+	for {
+		endTurn, otherTurn, err := l.tryTurn(cluster)
+		if otherTurn == nil {
+			return endTurn, err
+		}
+		select {
+		case <-otherTurn:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("waiting for another operation to finish its calls to Kafka: %w", ctx.Err())
+		}
+	}
+}
+
+// tryTurn begins a turn, or returns the channel of a turn that has to end first.
+func (l *Locks) tryTurn(cluster string) (endTurn func(), otherTurn <-chan struct{}, err error) {
+	state := l.lockState()
+	defer state.mu.Unlock()
+	c := state.clusters[cluster]
 	if c == nil {
-		return nil, fmt.Errorf("cluster %s is not locked", cluster)
+		return nil, nil, fmt.Errorf("cluster %s is not locked", cluster)
 	}
-	select {
-	case c.turnMutex <- struct{}{}:
-		return func() { <-c.turnMutex }, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("waiting for another operation to finish its calls to Kafka: %w", ctx.Err())
+	for owner, turn := range c.turns {
+		if l.mayShareBrokersWith(owner) {
+			return nil, turn, nil
+		}
 	}
+	c.turns[l.owner] = make(chan struct{})
+	return func() {
+		defer l.lockState().mu.Unlock()
+		close(c.turns[l.owner])
+		delete(c.turns, l.owner)
+	}, nil, nil
 }
 
 // Acquire calls Lock with the priority of a KafkaRebalance. It is for programs that embed the controllers, which cannot
@@ -166,9 +208,9 @@ func (l *Locks) Acquire(cluster, name string) (current string, ok bool) {
 // Waiting returns the name of the last operation that was refused the lock of a cluster, or "" if there is none. Like Acquire,
 // it is for programs that embed the controllers.
 func (l *Locks) Waiting(cluster string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if c := l.clusters[cluster]; c != nil {
+	state := l.lockState()
+	defer state.mu.Unlock()
+	if c := state.clusters[cluster]; c != nil {
 		return c.lastRefused
 	}
 	return ""
@@ -176,8 +218,8 @@ func (l *Locks) Waiting(cluster string) string {
 
 // IsLocked reports whether an operation of this process is working on a cluster.
 func (l *Locks) IsLocked(cluster string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	c := l.clusters[cluster]
-	return c != nil && len(c.holders) > 0
+	state := l.lockState()
+	defer state.mu.Unlock()
+	c := state.clusters[cluster]
+	return c != nil && slices.ContainsFunc(c.holders, func(h admittedHolder) bool { return l.mayShareBrokersWith(h.owner) })
 }

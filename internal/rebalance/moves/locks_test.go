@@ -78,3 +78,43 @@ func TestOnlyOneExecutorIterationRunsPerClusterAtATime(t *testing.T) {
 		t.Errorf("after it: %v", err)
 	}
 }
+
+func TestKafkasWithTheSameClusterIDNeitherBlockNorInterruptEachOther(t *testing.T) {
+	var l moves.Locks
+	original, restored := l.For("team/kafka"), l.For("restored/kafka")
+	factorChange := moves.Holder{Mover: moves.ReplicationFactor, Name: "a change of replication factors"}
+	if _, ok := original.Lock("id", factorChange); !ok || restored.IsLocked("id") {
+		t.Fatalf("locked: %t, also for the other Kafka: %t", ok, restored.IsLocked("id"))
+	}
+	if blocker, ok := restored.Lock("id", moves.Holder{Mover: moves.Scaling, Name: "a scale-down"}); !ok {
+		t.Errorf("it waits for %s", blocker.Name)
+	}
+	if other, isInterrupted := original.InterruptedBy("id", factorChange.Name); isInterrupted {
+		t.Errorf("interrupted by %s", other.Name)
+	}
+	if holder, ok := l.For("team/kafka").Acquire("id", "a rebalance"); ok || holder != factorChange.Name {
+		t.Errorf("within one Kafka, the holder is %q", holder)
+	}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, locks := range []*moves.Locks{original, restored} {
+		if _, err := locks.BeginTurn(ended, "id"); err != nil {
+			t.Error(err)
+		}
+	}
+	if _, err := l.BeginTurn(ended, "id"); !errors.Is(err, context.Canceled) {
+		t.Errorf("the turn of an external cluster with this ID: %v", err)
+	}
+}
+
+func TestExternalClusterAndKafkaWithTheSameClusterIDBlockEachOther(t *testing.T) {
+	var external moves.Locks
+	resource := external.For("team/kafka")
+	for _, order := range [][2]*moves.Locks{{&external, resource}, {resource, &external}} {
+		order[0].Acquire("id", "first")
+		if holder, ok := order[1].Acquire("id", "second"); ok || holder != "first" || !order[1].IsLocked("id") {
+			t.Errorf("held by %q", holder)
+		}
+		order[0].Release("id", "first")
+	}
+}
