@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,6 +30,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
+	"github.com/sluice-kafka/sluice/internal/kube/reach"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
@@ -39,17 +40,26 @@ import (
 )
 
 // registrations maps each name that --controllers accepts to the function that adds the controller.
-var registrations = map[string]func(ctrl.Manager, options.Operator, *moves.Locks) error{
+var registrations = map[string]func(ctrl.Manager, options.Operator, shared) error{
 	options.ControllerTopic:     addTopicController,
 	options.ControllerCluster:   addClusterController,
 	options.ControllerRebalance: addRebalanceController,
 	options.ControllerVolumes:   addVolumesController,
 }
 
+// shared is what the controllers of one process have in common.
+type shared struct {
+	// locks let only one controller at a time move the replicas of a cluster.
+	locks  *moves.Locks
+	finder *reach.Finder
+}
+
 // Add registers the controllers that opts name.
 func Add(mgr ctrl.Manager, opts options.Operator) error {
-	// The controllers share one lock per Kafka cluster, so that only one of them moves that cluster's replicas at a time.
-	locks := &moves.Locks{}
+	mgr = listLimitingManager{mgr}
+	// Only the rebalance controller's permissions include writing ConfigMaps beside a Kafka that Strimzi runs.
+	mayStoreCAs := slices.Contains(opts.Controllers, options.ControllerRebalance)
+	common := shared{locks: &moves.Locks{}, finder: reach.NewFinder(mgr.GetAPIReader(), mgr.GetClient(), mayStoreCAs)}
 	names := opts.Controllers
 	if slices.Contains(names, options.ControllerCluster) && !slices.Contains(names, options.ControllerRebalance) {
 		// The rebalance controller also reports the health of clusters, so it runs even if it is disabled. In that case it
@@ -61,7 +71,7 @@ func Add(mgr ctrl.Manager, opts options.Operator) error {
 		if !ok {
 			return fmt.Errorf("registering the controllers: %q is unknown", name)
 		}
-		if err := register(listLimitingManager{mgr}, opts, locks); err != nil {
+		if err := register(mgr, opts, common); err != nil {
 			return fmt.Errorf("registering controller %q: %w", name, err)
 		}
 	}
@@ -90,7 +100,7 @@ func Watched(opts options.Operator) map[string]cache.Config {
 	return watched
 }
 
-func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
+func addTopicController(mgr ctrl.Manager, opts options.Operator, common shared) error {
 	topicOpts, err := topicOptions(opts.Topics)
 	if err != nil {
 		return err
@@ -98,6 +108,7 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 	if topicOpts.Clusters, err = externalClusters(opts); err != nil {
 		return err
 	}
+	topicOpts.Finder = common.finder
 	topicOpts.Kafkas = true // also manage the topics of clusters that have a Kafka resource
 	// RunsClusters permits the topic controller to read the operator's client certificates for the clusters that Sluice runs. It
 	// needs two things: this process runs the cluster controller, and the operator may manage certificates.
@@ -112,7 +123,10 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, locks *moves.Lo
 		// In MoveRecord and MoveLimits, "move" is a noun that means a reassignment. MoveRecord returns the store in which ongoing
 		// reassignments are saved.
 		store := connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)
-		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: store}
+		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: common.locks, Store: store}
+		if c.Kafka != nil || c.Distinct {
+			options.Locks = common.locks.For(c.ID())
+		}
 		if c.Kafka != nil {
 			options.OnIncompleteCleanup = incompleteCleanupReporter(mgr, *c.Kafka)
 			// MoveLimits returns a function that reads the cluster's limits on reassignments, such as brokers that must get no
@@ -202,18 +216,12 @@ func topicClientFactory(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID 
 	}
 }
 
-// brokerTimeout bounds a call to a broker. It is short because reading a cluster's state waits for every broker, including a
-// broker that hangs.
-const brokerTimeout = 10 * time.Second
-
-func addClusterController(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
+func addClusterController(mgr ctrl.Manager, opts options.Operator, _ shared) error {
 	clusterMetrics := metrics.NewCluster(ctrlmetrics.Registry)
 	dial := func(e clusterconnection.Endpoints) (clusterconnection.Admin, error) {
-		return kafka.New(kafka.Config{
-			BootstrapServers: e.Brokers, Controllers: e.Controllers,
-			Hosts:   brokerhosts.Of(mgr.GetAPIReader(), types.NamespacedName{Namespace: e.Namespace, Name: e.Name}),
-			Timeout: brokerTimeout, Observe: clusterMetrics.AdminObserver(e.Namespace, e.Name),
-		})
+		config := reach.Route{BootstrapServers: e.Brokers}.Config(mgr.GetAPIReader(), types.NamespacedName{Namespace: e.Namespace, Name: e.Name})
+		config.Controllers, config.Timeout, config.Observe = e.Controllers, reach.CallTimeout, clusterMetrics.AdminObserver(e.Namespace, e.Name)
+		return kafka.New(config)
 	}
 	return cluster.Add(mgr, cluster.Options{
 		Namespace:           opts.Namespace,
@@ -239,40 +247,30 @@ func addClusterController(mgr ctrl.Manager, opts options.Operator, _ *moves.Lock
 	}, dial)
 }
 
-func addRebalanceController(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
+func addRebalanceController(mgr ctrl.Manager, opts options.Operator, common shared) error {
 	rebalanceMetrics := metrics.NewRebalance(ctrlmetrics.Registry)
+	pool := &reach.Pool{Finder: common.finder, Cached: mgr.GetCache(), Observer: rebalanceMetrics.AdminObserver, Clock: clock.RealClock{}}
 	dial := func(_ context.Context, kafkaName types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
-		return kafka.New(kafka.Config{
-			BootstrapServers: brokers, Controllers: controllers, Hosts: brokerhosts.Of(mgr.GetAPIReader(), kafkaName),
-			Timeout: brokerTimeout, Observe: rebalanceMetrics.AdminObserver(kafkaName.Namespace, kafkaName.Name),
-		})
+		return pool.ThroughNodes(kafkaName, brokers, controllers)
 	}
 	dialStrimzi := func(ctx context.Context, kafkaName types.NamespacedName, _, _ []string) (rebalancer.Kafka, error) {
-		resource := &apiv1.Kafka{}
-		if err := mgr.GetAPIReader().Get(ctx, kafkaName, resource); err != nil {
-			return nil, fmt.Errorf("reading Kafka %s: %w", kafkaName, err)
-		}
-		config, err := connection.ConfigOf(ctx, mgr.GetAPIReader(), resource)
-		if blocked, isBlocked := errors.AsType[*connection.BlockedError](err); isBlocked && !blocked.Temporary {
+		borrowed, err := pool.ThroughListener(ctx, kafkaName)
+		if blocked, isBlocked := errors.AsType[*reach.BlockedError](err); isBlocked && !blocked.Temporary {
 			return nil, rebalancer.SettingsError{Err: err}
 		}
-		if err != nil {
-			return nil, err
-		}
-		config.Timeout, config.Observe = brokerTimeout, rebalanceMetrics.AdminObserver(kafkaName.Namespace, kafkaName.Name)
-		return kafka.New(config)
+		return borrowed, err
 	}
 	cruiseControl := func(kafkaName types.NamespacedName, location cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), kafkaName, location)
 	}
 	// ImbalanceFor is how long traffic must be uneven before partition leaders are moved to balance it.
 	return rebalancer.Add(mgr, rebalancer.Options{
-		CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor,
+		CruiseControl: cruiseControl, Locks: common.locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor,
 		OnlyHealth: !slices.Contains(opts.Controllers, options.ControllerRebalance),
 	}, dial, dialStrimzi)
 }
 
-func addVolumesController(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {
+func addVolumesController(mgr ctrl.Manager, _ options.Operator, _ shared) error {
 	return volumes.Add(mgr)
 }
 

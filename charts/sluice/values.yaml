@@ -121,7 +121,7 @@ clusters:
   # -- How long to wait after a Kafka pod gets its address before another pod is restarted or evicted.
   # This gives clients time to find the new address.
   settleTime: 1m
-  # -- Number of Kafka clusters that are reconciled at the same time.
+  # -- Number of Kafka clusters whose Kubernetes objects are read at the same time.
   workers: 4
   # -- Encrypt clusters with certificates from cert-manager, if it is installed. This lets the operator
   # read and write all Secrets wherever it may run clusters, because it creates Secrets in each Kafka's

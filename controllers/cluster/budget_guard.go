@@ -28,8 +28,8 @@ const (
 // pdbGuard closes a cluster's PDB when a broker is fenced or drops out of the ISR. Kubernetes sends no event for either
 // failure, so the guard polls Kafka.
 //
-// The guard runs separately from reconciliations, which can be slow: a reconciliation queries every broker, waits for brokers
-// that hang, and shares its workers with other clusters. The guard never opens a PDB. Closing a PDB triggers a reconciliation,
+// The guard runs separately from reconciliations, which can be slow: a reconciliation queries every broker, and waits for
+// brokers that hang. The guard never opens a PDB. Closing a PDB triggers a reconciliation,
 // which opens the PDB again when that is safe. The zero value is ready to use.
 type pdbGuard struct {
 	mu       sync.Mutex

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/util/workqueue"
@@ -23,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
@@ -70,39 +72,29 @@ func (c *Controller) Start(ctx context.Context) error {
 	admins := connection.NewClients(c.dial)
 	defer admins.CloseAll()
 	resourceCache, live, mapper := c.manager.GetCache(), c.manager.GetAPIReader(), c.manager.GetRESTMapper()
-	namespaced := c.opts.Watched != nil
+	namespaced, workers := c.opts.Watched != nil, semaphore.NewWeighted(int64(c.opts.Workers))
 	clusterReconciler := &reconciler{
 		opts: c.opts,
 		// In a Reader, Resources reads custom resources such as Kafkas, and Objects reads the pods, PVCs and other objects
 		// that the operator creates. To save memory, ownedCache holds little more than the names and versions of those
 		// objects, and labelled.NewReader fetches their contents from the API server on demand.
 		cached: objects.Reader{Resources: resourceCache, Objects: labelled.NewReader(ownedCache, live), Live: live, Mapper: mapper,
-			Certificates: c.opts.Certificates, Namespaced: namespaced},
-		live:    objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
+			Certificates: c.opts.Certificates, Namespaced: namespaced, Workers: workers},
+		live: objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper,
+			Certificates: c.opts.Certificates, Namespaced: namespaced, Workers: workers},
 		writers: writers, recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
 	}
 	// The guard polls Kafka, and makes a cluster's PodDisruptionBudget (PDB) refuse evictions when a broker fails.
 	stopPDBGuard := clusterReconciler.pdbGuard.start(ctx)
 	defer stopPDBGuard()
-	clusterController, err := controller.NewTypedUnmanaged("cluster", controller.TypedOptions[clusterKey]{
-		Reconciler:              clusterReconciler,
-		MaxConcurrentReconciles: c.opts.Workers,
-		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[clusterKey](minRetryDelay, maxRetryDelay),
-		ReconciliationTimeout:   reconciliationTimeout,
-		Logger:                  ctrl.LoggerFrom(ctx),
-	})
-	if err != nil {
-		return fmt.Errorf("setting up the cluster controller: %w", err)
-	}
-	for _, source := range c.eventSources(resourceCache, ownedCache) {
-		if err := clusterController.Watch(source); err != nil {
-			return fmt.Errorf("setting up the cluster controller: %w", err)
-		}
-	}
 	cacheStopped := make(chan error, 1)
 	ctx, cancel := context.WithCancel(ctx)
 	go func() { cacheStopped <- ownedCache.Start(ctx) }()
-	err = clusterController.Start(ctx)
+	err = perobject.Run(ctx, "cluster", controller.TypedOptions[clusterKey]{
+		Reconciler:            clusterReconciler,
+		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[clusterKey](minRetryDelay, maxRetryDelay),
+		ReconciliationTimeout: reconciliationTimeout,
+	}, c.eventSources(resourceCache, ownedCache))
 	cancel()
 	if cacheErr := <-cacheStopped; err == nil {
 		err = cacheErr
@@ -158,7 +150,7 @@ type Options struct {
 	// SettleTime is how long a new pod must have had its IP address before another pod is stopped, because clients may still
 	// have the old address cached. Zero means no wait.
 	SettleTime time.Duration
-	// Workers is how many clusters are reconciled at a time.
+	// Workers is how many clusters are read from Kubernetes at a time. A cluster that waits for Kafka occupies no worker.
 	Workers int
 	// NobodyMoves is true if the operator moves no replicas between brokers, because its reconciler for KafkaRebalances is
 	// disabled.

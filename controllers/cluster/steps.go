@@ -163,8 +163,8 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 const pollInterval = 5 * time.Second
 
 // unreachablePollInterval is how often a cluster is reconciled while its brokers do not answer, so that its PDB allows
-// evictions soon after they answer again. It is longer than pollInterval, because each attempt blocks a worker until the
-// requests time out.
+// evictions soon after they answer again. It is longer than pollInterval, because each attempt lasts until its requests
+// time out.
 const unreachablePollInterval = 30 * time.Second
 
 // requeueAfter is when to reconcile the cluster again without any event.

@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -26,6 +25,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/strimzi"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
@@ -103,25 +103,14 @@ type reconciler interface {
 	Close()
 }
 
-// runReconciler runs a reconciler as a controller with its own queue and workers, fed by the given sources, until ctx ends.
+// runReconciler runs a reconciler as a controller with its own queue, fed by the given sources, until ctx ends.
 func (c *Controller) runReconciler(ctx context.Context, name string, r reconciler, sources []source.TypedSource[key]) error {
 	defer r.Close()
-	unmanaged, err := controller.NewTypedUnmanaged(name, controller.TypedOptions[key]{
-		Reconciler:              r,
-		MaxConcurrentReconciles: driver.Workers,
-		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](minBackoff, driver.MaxBackoff),
-		ReconciliationTimeout:   reconciliationTimeout,
-		Logger:                  ctrl.LoggerFrom(ctx),
-	})
-	if err != nil {
-		return fmt.Errorf("setting up the controller %s: %w", name, err)
-	}
-	for _, source := range sources {
-		if err := unmanaged.Watch(source); err != nil {
-			return fmt.Errorf("setting up the controller %s: %w", name, err)
-		}
-	}
-	return unmanaged.Start(ctx)
+	return perobject.Run(ctx, name, controller.TypedOptions[key]{
+		Reconciler:            r,
+		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[key](minBackoff, driver.MaxBackoff),
+		ReconciliationTimeout: reconciliationTimeout,
+	}, sources)
 }
 
 // rebalanceSources returns the watches for reconciling KafkaRebalances. They ignore status changes, because this controller

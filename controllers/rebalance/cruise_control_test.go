@@ -237,21 +237,6 @@ func TestRebalanceResultIsStillDeterminedAfterCruiseControlForgetsItsTask(t *tes
 	}
 }
 
-func TestCruiseControlConcurrencyLimitDelaysOnlyRebalancesThatUseCruiseControl(t *testing.T) {
-	for _, busy := range [][]string{{namespace}, {"a", "b"}} {
-		for engine, want := range map[string]apiv1.RebalanceState{apiv1.EngineBuiltin: apiv1.RebalanceProposalReady, apiv1.EngineCruiseControl: apiv1.RebalancePendingProposal} {
-			e := newEnvWith(t, engine, newRebalance("it"))
-			for _, name := range busy {
-				e.rebalances.CruiseControlSlots.TryAcquire(name)
-			}
-			e.pass("it", time.Minute)
-			e.wantCondition("it", want, "", "")
-			e.rebalances.CruiseControlSlots.Release(busy[0])
-			e.until("it", apiv1.RebalanceProposalReady)
-		}
-	}
-}
-
 func TestFullCruiseControlRebalanceIsRefusedWhileABrokerIsCordoned(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
 	e.drain(1)

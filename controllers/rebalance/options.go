@@ -44,8 +44,9 @@ type Options struct {
 // Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
 type Kafka = driver.Kafka
 
-// Dial creates the client for the cluster of a Kafka; it should not connect yet. Its arguments brokers and controllers are
-// the host:port addresses of the nodes' internal listeners. Both are empty for a cluster that Strimzi runs.
+// Dial returns a client for the cluster of a Kafka; it should not connect yet. Its arguments brokers and controllers are
+// the host:port addresses of the nodes' internal listeners. Both are empty for a cluster that Strimzi runs. Dial is called for
+// each check and for each iteration of a plan, so it should reuse the clients that were closed.
 type Dial = driver.Dial
 
 // SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.

@@ -116,7 +116,7 @@ func newController(
 	controller := &Controller{
 		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
 		connections: &connection.Pool{
-			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
+			Dial: dial, Live: apiReader, Finder: opts.Finder, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
 			// RunsClusters is set if this operator also deploys Kafka clusters, and so has client certificates for their
 			// brokers.
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,

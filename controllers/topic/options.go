@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/kube/reach"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -29,6 +30,8 @@ type Options struct {
 	// RunsClusters is set if this operator also deploys Kafka clusters. The operator may then read the client certificates with
 	// which it authenticates to the brokers of those clusters.
 	RunsClusters bool
+	// Finder finds the addresses, CAs and credentials of the clusters. If it is nil, no CA is remembered.
+	Finder *reach.Finder
 	// MaxBatchSize is the largest number of topics in a batch.
 	MaxBatchSize int
 	// MaxBatchLinger is how long a batch that is not full waits for more topics.

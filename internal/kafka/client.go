@@ -21,6 +21,10 @@ import (
 // defaultTimeout bounds one call, including its retries and all of its requests.
 const defaultTimeout = 30 * time.Second
 
+// idleTimeoutWithHosts is how long an unused connection stays open if Config.Hosts is set. It outlasts the pauses between
+// periodic checks, because each new connection needs a lookup. Brokers close idle connections after ten minutes by default.
+const idleTimeoutWithHosts = 4 * time.Minute
+
 // Config of a Client.
 type Config struct {
 	// BootstrapServers are host:port pairs, at least one.
@@ -112,6 +116,9 @@ func New(cfg Config) (*Client, error) {
 		kgo.RequestTimeoutOverhead(c.timeout / 3),
 		// Client telemetry (KIP-714) would send additional requests.
 		kgo.DisableClientMetrics(),
+	}
+	if cfg.Hosts != nil {
+		c.kgoOptions = append(c.kgoOptions, kgo.ConnIdleTimeout(idleTimeoutWithHosts))
 	}
 	if err := c.configureSecurity(cfg.Security, cfg.Hosts); err != nil {
 		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.clusterLabel(), err)

@@ -11,8 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// observeTimeout bounds one call of Observe. All clusters share the controller's workers, so a cluster must not block a worker
-// for long, even if its metadata lists thousands of brokers that never answer.
+// observeTimeout bounds one call of Observe, even if the metadata lists thousands of brokers that never answer.
 const observeTimeout = 30 * time.Second
 
 // Observe reads the state of a Kafka cluster. concurrency is the most brokers that it queries at a time. Each part of the

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"golang.org/x/sync/semaphore"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -40,6 +41,8 @@ type Reader struct {
 	Certificates bool
 	// Namespaced is true if the operator has permissions only within namespaces, and so cannot read Kubernetes Nodes.
 	Namespaced bool
+	// Workers, if set, limits how many calls of Cluster run at the same time.
+	Workers *semaphore.Weighted
 }
 
 // Kafka reads a Kafka. It returns nil if the Kafka does not exist.
@@ -72,6 +75,12 @@ func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*apiv1.Kaf
 // Cluster reads everything in Kubernetes that belongs to a Kafka's cluster. It fails if any read fails, so that an object that
 // could not be read is never mistaken for an object that does not exist.
 func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, error) {
+	if r.Workers != nil {
+		if err := r.Workers.Acquire(ctx, 1); err != nil {
+			return nil, fmt.Errorf("waiting to read the objects of Kafka %s: %w", kafka.Name, err)
+		}
+		defer r.Workers.Release(1)
+	}
 	k := client.ObjectKeyFromObject(kafka)
 	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, RacksUnreadable: r.Namespaced}
 	var err error

@@ -60,8 +60,7 @@ type Cluster struct {
 	// same cluster ID.
 	Distinct bool
 
-	// listeners are the listeners of the Kafka resource. They are kept until its Secret has been read and a listener can be
-	// chosen.
+	// listeners are the listeners of the Kafka resource. They are kept until its Secret and its CA have been read.
 	listeners *adminlistener.Listeners
 }
 

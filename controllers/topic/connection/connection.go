@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/reach"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
@@ -21,7 +22,9 @@ type Pool struct {
 	// Dial creates the clients of a cluster; it should not connect.
 	Dial func(Cluster) (Clients, error)
 	// Live reads Secrets directly from the API server, because Secrets are neither watched nor cached.
-	Live     client.Reader
+	Live client.Reader
+	// Finder finds the addresses, CAs and credentials. If it is nil, no CA is remembered.
+	Finder   *reach.Finder
 	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
@@ -131,36 +134,26 @@ func (c *Connection) Recheck() {
 const RequestTimeout = 30 * time.Second
 
 // BlockedError describes a problem that prevents the topics of a cluster from being reconciled until it is fixed.
-type BlockedError struct {
-	// Reason is the reason of the Event that reports the problem.
-	Reason string
-	// Message says what is wrong and how to fix it.
-	Message string
-	// Temporary reports that the problem is expected to resolve itself.
-	Temporary bool
-}
-
-// Error implements error.
-func (b *BlockedError) Error() string { return b.Message }
+type BlockedError = reach.BlockedError
 
 // Reasons of Events about connections. The prefix "Topics" says that an Event is about the connection for managing topics.
 const (
 	// ReasonTopicsListenerMissing means that the Kafka has no listener that Sluice can use to manage topics.
-	ReasonTopicsListenerMissing = "TopicsListenerMissing"
+	ReasonTopicsListenerMissing = reach.ReasonListenerMissing
 	// ReasonTopicsCredentialsMissing means that the Secret with the credentials is not named or does not exist.
-	ReasonTopicsCredentialsMissing = "TopicsCredentialsMissing"
+	ReasonTopicsCredentialsMissing = reach.ReasonCredentialsMissing
 	// ReasonTopicsCredentialsForbidden means that the operator has no permission to read the Secret.
-	ReasonTopicsCredentialsForbidden = "TopicsCredentialsForbidden"
+	ReasonTopicsCredentialsForbidden = reach.ReasonCredentialsForbidden
 	// ReasonTopicsCredentialsInvalid means that the credentials or the CA cannot be read, or must not be used.
-	ReasonTopicsCredentialsInvalid = "TopicsCredentialsInvalid"
+	ReasonTopicsCredentialsInvalid = reach.ReasonCredentialsInvalid
 	// ReasonTopicsSettingsInvalid means that no Kafka client can be created from the cluster's settings.
 	ReasonTopicsSettingsInvalid = "TopicsSettingsInvalid"
 	// ReasonSameKafkaClusterTwice means that two configured clusters report the same cluster ID.
 	ReasonSameKafkaClusterTwice = "SameKafkaClusterTwice"
 	// ReasonTopicsAddressForeign means that a Kafka advertises an address that does not belong to that Kafka's pods.
 	ReasonTopicsAddressForeign = "TopicsAddressForeign"
-	// ReasonTopicsAwaitKafka means that the Kafka's status does not have the address of the listener yet.
-	ReasonTopicsAwaitKafka = "TopicsAwaitKafka"
+	// ReasonTopicsAwaitKafka means that the Kafka's status does not have the address or the CA of the listener yet.
+	ReasonTopicsAwaitKafka = reach.ReasonAwaitKafka
 	// ReasonTopicsCredentialsChanged means that Sluice has reconnected with new settings or credentials.
 	ReasonTopicsCredentialsChanged = "TopicsCredentialsChanged"
 )

@@ -25,7 +25,7 @@ func (c *Connection) resolveAddress(ctx context.Context) (Cluster, error) {
 		encrypted, err := brokerhosts.Encrypted(ctx, c.pool.Live, *cluster.Kafka)
 		switch {
 		case encrypted:
-			cluster.BootstrapServers, cluster.Security = []string{brokerhosts.Bootstrap(*cluster.Kafka)}, security.Config{}
+			cluster.BootstrapServers, cluster.Security, cluster.listeners = []string{brokerhosts.Bootstrap(*cluster.Kafka)}, security.Config{}, nil
 			return cluster, nil
 		case err != nil && c.Connected():
 			// The pods cannot be read, or none exists at the moment. The existing connection keeps its settings.

@@ -75,7 +75,7 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cluster, err = withSecrets(ctx, c.pool.Live, cluster)
+	cluster, err = c.pool.withRoute(ctx, cluster)
 	c.setServers(cluster.BootstrapServers)
 	if err != nil {
 		return err

@@ -55,11 +55,11 @@ func (c *Connection) Answered(ctx context.Context) {
 	o.since, o.reported = time.Time{}, false
 }
 
-// Unanswered records that the cluster did not answer a call, and returns how long the outage has lasted. If authentication
-// failed or a broker advertised an address outside the Kafka's own pods, it also triggers a check of the connection, which
+// Unanswered records that the cluster did not answer a call, and returns how long the outage has lasted. If a login or a TLS
+// handshake failed, or a broker advertised an address outside the Kafka's own pods, it also triggers a check of the connection, which
 // reads the Secrets and settings again.
 func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
-	if errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrForeignAddress) {
+	if errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrTLS) || errors.Is(err, kafka.ErrForeignAddress) {
 		c.Recheck()
 	}
 	return c.reportOutage(ctx, err)

@@ -33,9 +33,9 @@ func Of(k *apiv1.Kafka) Listeners {
 	var leastPreferred []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
 		if k.HandedOver() && brokerconfig.IsExternalOrCustomized(spec) {
-			leastPreferred = append(leastPreferred, newListener(spec, k.Status.Listeners))
+			leastPreferred = append(leastPreferred, newListener(spec, k))
 		} else {
-			l.all = append(l.all, newListener(spec, k.Status.Listeners))
+			l.all = append(l.all, newListener(spec, k))
 		}
 	}
 	l.all = append(l.all, leastPreferred...)
@@ -62,15 +62,18 @@ type Problem struct {
 	Message string
 }
 
-// Choose returns the first listener that accepts the credentials and has an address. login describes the credentials in the
-// Secret. It is nil if the Kafka names no Secret, or if the Secret has not been read yet.
+// Choose returns the first listener that accepts the credentials and has an address, and prefers an address from the status to
+// a derived one. login describes the credentials in the Secret. It is nil if the Kafka names no Secret, or if the Secret has
+// not been read yet.
 func (l Listeners) Choose(login *Login) (Listener, *Problem) {
 	candidates, problem := l.suitableListeners(login)
 	if problem != nil {
 		return Listener{}, problem
 	}
-	if i := slices.IndexFunc(candidates, func(c Listener) bool { return c.BootstrapServers != "" }); i >= 0 {
-		return candidates[i], nil
+	for _, isDerived := range []bool{false, true} {
+		if i := slices.IndexFunc(candidates, func(c Listener) bool { return c.BootstrapServers != "" && c.IsDerived == isDerived }); i >= 0 {
+			return candidates[i], nil
+		}
 	}
 	return Listener{}, &Problem{NoAddress, fmt.Sprintf(
 		"status.listeners has no address of the listener %s yet: Sluice waits until the operator that runs this Kafka adds it",

@@ -108,3 +108,28 @@ func TestNoListenerIsChosenWhileTheMatchingListenerHasNoAddress(t *testing.T) {
 		t.Errorf("chose %q: %+v", got.Name, problem)
 	}
 }
+
+func TestAddressIsDerivedOnlyForAnInternalListenerOfAClusterThatStrimziHasStarted(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		edit func(*apiv1.Kafka)
+		want string
+	}{
+		"after a failed reconciliation": {func(*apiv1.Kafka) {}, "shop-kafka-bootstrap.team.svc:9093"},
+		"unless another listener has an address": {func(k *apiv1.Kafka) {
+			k.Status.Listeners = []apiv1.ListenerStatus{{Name: "open0", BootstrapServers: "published:9092"}}
+		}, "published:9092"},
+		"not for a new cluster":    {func(k *apiv1.Kafka) { k.Status.ClusterID = "" }, ""},
+		"not if Sluice runs Kafka": {func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationSluiceManaged] = "true" }, ""},
+		"not for an external listener": {func(k *apiv1.Kafka) {
+			k.Spec.Kafka.Listeners[0].Type, k.Annotations[apiv1.AnnotationTopicsListener] = "nodeport", "open"
+		}, ""},
+	} {
+		k := kafkaWith("open open0")
+		k.Namespace, k.Name, k.Spec.Kafka.Listeners[0].Port, k.Status = "team", "shop", 9093, apiv1.KafkaStatus{ClusterID: "id"}
+		tc.edit(k)
+		if got, problem := Of(k).Choose(nil); got.BootstrapServers != tc.want || tc.want == "" && (problem == nil || problem.Cause != NoAddress) {
+			t.Errorf("%s: chose %q: %+v", name, got.BootstrapServers, problem)
+		}
+	}
+}

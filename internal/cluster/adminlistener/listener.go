@@ -2,11 +2,13 @@ package adminlistener
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // Login describes the kind of credentials that a Secret provides.
@@ -36,10 +38,16 @@ func (l Login) String() string {
 type Listener struct {
 	Name string
 	TLS  bool
-	// BootstrapServers is a comma-separated list of addresses. It is empty until the Kafka's status has them.
+	// BootstrapServers is a comma-separated list of addresses. It is empty until the Kafka's status has them, or they
+	// can be derived.
 	BootstrapServers string
 	// Certificates lists the CA certificates with which clients verify the brokers.
 	Certificates []string
+	// MayLoseStatus is set for an internal listener of a cluster that Strimzi has started. Strimzi removes status.listeners when a
+	// reconciliation fails or is paused, although the brokers keep running.
+	MayLoseStatus bool
+	// IsDerived is set if the status lacks such a listener. The address then follows from the spec, and Certificates is empty.
+	IsDerived bool
 
 	isInternal bool
 	// authentication is the listener's authentication type, or empty if it has no authentication.
@@ -51,11 +59,15 @@ type Listener struct {
 	mechanisms []string
 }
 
-func newListener(spec apiv1.KafkaListener, statuses []apiv1.ListenerStatus) Listener {
+func newListener(spec apiv1.KafkaListener, k *apiv1.Kafka) Listener {
 	l := Listener{Name: spec.Name, TLS: spec.TLS, isInternal: spec.Type == apiv1.ListenerInternal,
 		authentication: brokerconfig.AuthenticationType(spec)}
+	l.MayLoseStatus = l.isInternal && !k.HandedOver() && k.Status.ClusterID != ""
+	statuses := k.Status.Listeners
 	if i := slices.IndexFunc(statuses, func(s apiv1.ListenerStatus) bool { return s.Name == l.Name && s.BootstrapServers != "" }); i >= 0 {
 		l.BootstrapServers, l.Certificates = statuses[i].BootstrapServers, slices.Clone(statuses[i].Certificates)
+	} else if l.MayLoseStatus {
+		l.BootstrapServers, l.IsDerived = fmt.Sprintf("%s.%s.svc:%d", brokerpod.BootstrapServiceName(k.Name), k.Namespace, spec.Port), true
 	}
 	switch l.authentication {
 	case "":

@@ -1,4 +1,5 @@
-// Package perobject keeps what a controller knows of each object between reconciliations.
+// Package perobject reconciles each object in a goroutine of its own, and keeps what a controller knows of the object between
+// reconciliations.
 package perobject
 
 import (
@@ -8,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Store holds one value of type T for each Kubernetes object. Only one worker reconciles an object at a time, so the values
+// Store holds one value of type T for each Kubernetes object. Only one goroutine reconciles an object at a time, so the values
 // need no lock. The zero Store is ready to use.
 type Store[T any] struct{ entries sync.Map }
 

@@ -105,7 +105,7 @@ func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 		"how long traffic must be skewed before Sluice moves leaders in a Kafka with "+apiv1.AnnotationKeepBalanced+", and how long it pauses afterward")
 	fs.DurationVar(&c.SettleTime, "settle-time", c.SettleTime,
 		"how long a Kafka pod must have had its address before the next pod is restarted or evicted, so that clients can find it")
-	fs.IntVar(&c.Workers, "cluster-workers", c.Workers, "number of Kafka clusters that are reconciled at the same time")
+	fs.IntVar(&c.Workers, "cluster-workers", c.Workers, "number of Kafka clusters whose Kubernetes objects are read at the same time")
 	fs.BoolVar(&c.Certificates, "cluster-certificates", c.Certificates,
 		"if cert-manager is installed, encrypt the clusters that Sluice runs; this needs permission to read and write Secrets in their namespaces")
 	fs.StringVar(&c.Domain, "cluster-domain", c.Domain,

@@ -158,7 +158,7 @@ type Clusters struct {
 	// SettleTime is how long a pod must have had its IP address before the next pod is restarted or evicted, so that clients
 	// have time to find it.
 	SettleTime time.Duration
-	// Workers is the number of clusters that are reconciled at the same time.
+	// Workers is the number of clusters whose Kubernetes objects are read at the same time.
 	Workers int
 	// Certificates enables TLS for the network traffic of the Kafka clusters that Sluice runs, with certificates from
 	// cert-manager. The operator then needs to read and write Secrets.

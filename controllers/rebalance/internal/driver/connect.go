@@ -24,11 +24,11 @@ type Kafka interface {
 	goal.Kafka
 	// SetServers replaces the addresses of the nodes.
 	SetServers(brokers, controllers []string) error
-	// Close ends all calls.
+	// Close ends the use of the client.
 	Close()
 }
 
-// Dial creates the client for the cluster of a Kafka resource, given the addresses of its brokers and controllers.
+// Dial lends a client for the cluster of a Kafka resource, given the addresses of its brokers and controllers.
 type Dial func(ctx context.Context, kafka Key, brokers, controllers []string) (Kafka, error)
 
 // SettingsError is an error of Dial that lasts until a user corrects the connection settings. Its text says what to correct.
@@ -66,8 +66,14 @@ func (c Cluster) CheckID(id string) error {
 	return nil
 }
 
+// LocksOf returns the locks as the operations of a Kafka see them. Their methods take the cluster's ID.
+func (e *Env) LocksOf(c Cluster) *moves.Locks { return e.Locks.For(c.Name.String()) }
+
+// IsMoving reports whether an operation of this process has locked a cluster.
+func (e *Env) IsMoving(c Cluster) bool { return e.LocksOf(c).IsLocked(c.ID) }
+
 // ConnectionSettings are the parts of a Kafka resource that a connection depends on. Callers compare two values to find out
-// whether they have to connect again.
+// whether they have to check their access again.
 type ConnectionSettings struct {
 	generation            int64
 	listener, credentials string
@@ -78,7 +84,8 @@ func ConnectionSettingsOf(k *apiv1.Kafka) ConnectionSettings {
 	return ConnectionSettings{k.Generation, k.Annotations[apiv1.AnnotationTopicsListener], k.Annotations[apiv1.AnnotationTopicsCredentials]}
 }
 
-// Connect returns a new client, which the caller closes.
+// Connect borrows a client, which the caller closes after one round of calls. A caller that kept it would miss a new address, CA
+// or password.
 func (e *Env) Connect(ctx context.Context, c Cluster) (Kafka, error) {
 	if c.RunByStrimzi {
 		return e.DialStrimzi(ctx, c.Name, nil, nil)

@@ -31,9 +31,6 @@ import (
 // Key names a KafkaRebalance or a Kafka.
 type Key = types.NamespacedName
 
-// Workers is how many objects each reconciler works on at the same time.
-const Workers = 4
-
 // Pauses between reconciliations.
 const (
 	// Immediately requeues without a real pause. It is not zero, because a RequeueAfter of zero does not requeue.
@@ -61,7 +58,7 @@ type Env struct {
 	Writer   client.Client
 	Mapper   meta.RESTMapper
 	Recorder events.Recorder
-	// Dial creates the Kafka clients for clusters that Sluice runs, and DialStrimzi for clusters that Strimzi runs.
+	// Dial lends the Kafka clients for clusters that Sluice runs, and DialStrimzi for clusters that Strimzi runs.
 	Dial, DialStrimzi Dial
 	// CruiseControl returns the client of a Kafka's Cruise Control.
 	CruiseControl func(kafka Key, at cruisecontrol.Location) ccexecutor.CruiseControl

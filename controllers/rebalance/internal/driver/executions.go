@@ -28,18 +28,22 @@ type Executions struct {
 	lockedClusterIDs map[string]string
 }
 
-// Execution is a plan that is being executed. It is used by one worker at a time.
+// Execution is a plan that is being executed. It is used by one goroutine at a time.
 type Execution struct {
-	Client Kafka
+	// Client stays the same, so engines may keep it. Open replaces the client behind it.
+	Client *borrowedClient
 	Plan   *proposal.Proposal
 	// CruiseControl tracks the task in Cruise Control. It is nil with the builtin engine.
 	CruiseControl *ccexecutor.Execution
-	// LastCallFailed is true if the last call to Kafka failed. Open then looks up the addresses of the nodes again.
-	LastCallFailed bool
 
 	cluster  Cluster
 	executor *executor.Executor
+	// reconnectErr says why Open could not replace the client.
+	reconnectErr error
 }
+
+// borrowedClient forwards calls to the client that was borrowed last.
+type borrowedClient struct{ Kafka }
 
 // Job says which plan to execute in which cluster.
 type Job struct {
@@ -59,7 +63,7 @@ func (x *Executions) Lock(c Cluster, holder moves.Holder) error {
 	if c.ID == "" {
 		return fmt.Errorf("the status of Kafka %s has no clusterId yet", c.Name)
 	}
-	if blocker, ok := x.env.Locks.Lock(c.ID, holder); !ok {
+	if blocker, ok := x.env.LocksOf(c).Lock(c.ID, holder); !ok {
 		return blocker.Busy()
 	}
 	x.mu.Lock()
@@ -127,23 +131,27 @@ func (x *Executions) BuiltinEngine(job Job, policy moves.Policy) moves.Engine {
 		// Some operations, such as a demotion and a rebalance, may hold the cluster's lock together. BeginTurn takes a second,
 		// exclusive lock for this one iteration, so that neither operation overwrites a reassignment that the other has just
 		// started.
-		endTurn, err := x.env.Locks.BeginTurn(ctx, job.Cluster.ID)
+		endTurn, err := x.env.LocksOf(job.Cluster).BeginTurn(ctx, job.Cluster.ID)
 		if err != nil {
 			return none, err
 		}
 		defer endTurn()
 		// executor.Turn locks nothing. It runs one iteration: it observes the cluster and advances the plan.
 		progress, err := e.executor.Turn(ctx, settings)
-		e.LastCallFailed = err != nil
+		if err != nil && e.reconnectErr != nil {
+			err = e.reconnectErr // it says what to correct
+		}
 		return progress, err
 	}}
 }
 
-// Open returns the execution of a job. The first call loads the plan, locks the cluster and creates a Kafka client.
+// Open returns the execution of a job. The first call loads the plan and locks the cluster. Every call borrows the Kafka
+// client anew.
 func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	previous := x.Of(job.Holder.Name)
 	if previous != nil && previous.cluster == job.Cluster {
-		return previous, x.refreshServers(ctx, previous)
+		x.reconnect(ctx, previous)
+		return previous, nil
 	}
 	// The holder's priority for the lock depends on the rebalance mode, such as full or remove-brokers. The mode is taken from
 	// the stored plan, because the request may have been edited since. The cluster is locked even if the plan cannot be loaded,
@@ -165,7 +173,7 @@ func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
 	if previous != nil {
 		previous.Client.Close()
 	}
-	e := &Execution{cluster: job.Cluster, Client: kafka, Plan: plan}
+	e := &Execution{cluster: job.Cluster, Client: &borrowedClient{kafka}, Plan: plan}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.byHolder[job.Holder.Name] = e
@@ -179,16 +187,14 @@ func (x *Executions) Of(holder string) *Execution {
 	return x.byHolder[holder]
 }
 
-// refreshServers gives the client the current addresses of the pods after a failed call, if Sluice runs the cluster.
-func (x *Executions) refreshServers(ctx context.Context, e *Execution) error {
-	if !e.LastCallFailed || e.cluster.RunByStrimzi {
-		return nil
+// reconnect gives an execution a client with the current address, CA and credentials. If there is none, for example because the
+// Secret was deleted, the execution keeps its client, which may still be able to finish or stop the plan.
+func (x *Executions) reconnect(ctx context.Context, e *Execution) {
+	var kafka Kafka
+	if kafka, e.reconnectErr = x.env.Connect(ctx, e.cluster); e.reconnectErr == nil {
+		e.Client.Close()
+		e.Client.Kafka = kafka
 	}
-	brokers, controllers, err := x.env.nodeAddresses(ctx, e.cluster.Name)
-	if err != nil {
-		return err
-	}
-	return e.Client.SetServers(brokers, controllers)
 }
 
 // End closes the client of a holder, and unlocks its cluster.

@@ -60,7 +60,7 @@ func (l *reconciliation) setStatus(c *leaderChange, state leadership.State, mess
 func (l *reconciliation) advanceChange(ctx context.Context) (time.Duration, error) {
 	c := l.inMemory.change
 	job := driver.Job{Cluster: l.cluster(), Holder: l.lockHolder(c.kind), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
-	interrupter, _ := l.env.Locks.InterruptedBy(job.Cluster.ID, job.Holder.Name)
+	interrupter, _ := l.env.LocksOf(job.Cluster).InterruptedBy(job.Cluster.ID, job.Holder.Name)
 	if why := l.whyChangeStops(c, interrupter.Name); why != "" {
 		l.inMemory.change = nil
 		l.setStatus(c, leadership.Waiting, why)

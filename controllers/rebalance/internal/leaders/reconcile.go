@@ -69,7 +69,7 @@ func New(env *driver.Env, measurements *sampler.Measurements, minImbalanceDurati
 	}
 }
 
-// Close releases all clients and locks, after the workers have stopped.
+// Close releases all clients and locks, after the last reconciliation.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
 // lockHolderName returns the name under which this reconciler holds the lock on the cluster of the Kafka k. The name is a

@@ -190,7 +190,7 @@ func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *h
 // assessHealth observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
 // finding says why.
 func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
-	wasMoving := r.env.Locks.IsLocked(resource.Status.ClusterID)
+	wasMoving := r.env.IsMoving(driver.ClusterOf(resource))
 	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
 	if err != nil {
 		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.ShortErrorText(kafka.Explain(err))}}
@@ -198,7 +198,7 @@ func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*
 	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // the reconcilers that plan moves report an invalid limit
 	// While a rebalance has locked the cluster, throttles are not reported as leftovers, because the rebalance keeps them
 	// even between two reassignments.
-	isMoving := wasMoving || r.env.Locks.IsLocked(resource.Status.ClusterID)
+	isMoving := wasMoving || r.env.IsMoving(driver.ClusterOf(resource))
 	findings := slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
 	if i := slices.IndexFunc(findings, func(f health.Finding) bool { return f.Kind == health.NoActiveController }); i >= 0 {
 		policy, _ := r.env.ReadPolicy(ctx, resource) // after an error, the message merely lacks the pod names

@@ -82,7 +82,6 @@ func (r *reconciliation) describeUncordonedDirs(ctx context.Context, dirs map[in
 		return nil, err
 	}
 	features, err := e.Client.Features(ctx)
-	e.LastCallFailed = err != nil
 	if err != nil {
 		return nil, err
 	}

@@ -185,7 +185,5 @@ func (c cruiseControlEngine) advanceTask(ctx context.Context, settings executor.
 		}
 	}
 	// Turn runs one iteration: it polls the task, and starts or stops the task if needed.
-	progress, err := e.CruiseControl.Turn(ctx, ccexecutor.RebalanceSpec{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})
-	e.LastCallFailed = err != nil
-	return progress, err
+	return e.CruiseControl.Turn(ctx, ccexecutor.RebalanceSpec{Request: request, Cordons: settings.Cordons, Stop: settings.Stop})
 }

@@ -32,8 +32,6 @@ type Reconciler struct {
 	executions *driver.Executions
 	// inMemoryStates has what is remembered of each KafkaRebalance between reconciliations, until the operator restarts.
 	inMemoryStates perobject.Store[inMemoryState]
-	// CruiseControlSlots limits how many reconciliations call a Cruise Control at the same time.
-	CruiseControlSlots Slots
 }
 
 // New returns a Reconciler.
@@ -42,7 +40,7 @@ func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
 	return &Reconciler{env: env, measurements: measurements, store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env)}
 }
 
-// Close releases all clients and locks, after the workers have stopped.
+// Close releases all clients and locks, after the last reconciliation.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
 // Reconcile reads a KafkaRebalance, decides what it needs next, and does that.
@@ -63,12 +61,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		current.inMemory.runner = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
 	}
 	log.V(1).Info("Decided on a rebalance", "do", current.decision.Verb, "next", current.decision.NextState, "why", current.decision.Why)
-	if current.callsCruiseControl() {
-		if !r.CruiseControlSlots.TryAcquire(k.Namespace) {
-			return ctrl.Result{RequeueAfter: 2 * driver.ShortPause}, nil
-		}
-		defer r.CruiseControlSlots.Release(k.Namespace)
-	}
 	requeueAfter, err := current.applyDecision(ctrl.LoggerInto(ctx, log))
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		log.V(1).Info("Something changed meanwhile: trying again", "error", err.Error())

@@ -21,18 +21,16 @@ import (
 )
 
 const (
-	// sampleTimeout bounds how long one cluster occupies a worker.
+	// sampleTimeout bounds one sample.
 	sampleTimeout = time.Minute
 	// sampleRetry is the pause after a sample that failed.
 	sampleRetry = 15 * time.Second
 	// failureGracePeriod is how long samples may fail without a warning, because broker restarts cause brief failures.
 	failureGracePeriod = time.Minute
-	// clientLifetime is how long a client is used before it is replaced, so that changed Secrets are read.
-	clientLifetime = 10 * time.Minute
 )
 
-// Reconciler measures the traffic of the clusters that ask for it. It has its own workers and clients, only reads, and
-// takes no lock, so nothing else waits for it.
+// Reconciler measures the traffic of the clusters that ask for it. It only reads and takes no lock, so nothing else waits
+// for it.
 type Reconciler struct {
 	env          *driver.Env
 	measurements *Measurements
@@ -41,15 +39,11 @@ type Reconciler struct {
 	clusters map[driver.Key]*samplingState
 }
 
-// samplingState is the state of the measurement of one cluster. It is used by one worker at a time.
+// samplingState is the state of the measurement of one cluster. It is used by one goroutine at a time.
 type samplingState struct {
 	cluster      driver.Cluster
 	sampler      *traffic.Sampler
 	nextSampleAt time.Time
-	// client is nil after a failure. connectedAt and settings say when and with which settings it was created.
-	client      driver.Kafka
-	connectedAt time.Time
-	settings    driver.ConnectionSettings
 	// succeededAt is when a sample last succeeded, or sampling began.
 	succeededAt time.Time
 	hasWarned   bool
@@ -79,7 +73,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	}
 	s := r.samplingStateOf(driver.ClusterOf(kafka))
 	if !r.env.Clock.Now().Before(s.nextSampleAt) {
-		r.scheduleNext(ctx, kafka, s, r.sample(ctx, kafka, s))
+		r.scheduleNext(ctx, kafka, s, r.sample(ctx, s))
 	}
 	return ctrl.Result{RequeueAfter: max(s.nextSampleAt.Sub(r.env.Clock.Now()), driver.Immediately)}, nil
 }
@@ -117,15 +111,17 @@ func (r *Reconciler) samplingStateOf(c driver.Cluster) *samplingState {
 
 // sample takes one sample and publishes the resulting measurement. It publishes nothing if the sample did not list the
 // partitions, or if there are too few samples for a measurement.
-func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *samplingState) error {
+func (r *Reconciler) sample(ctx context.Context, s *samplingState) error {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
-	if err := r.connect(ctx, kafka, s); err != nil {
+	client, err := r.env.Connect(ctx, s.cluster)
+	if err != nil {
 		return err
 	}
+	defer client.Close()
 	// Programs that embed the controller implement driver.Kafka under its public name, rebalance.Kafka. Adding the methods of
 	// traffic.Kafka to that interface would break these programs, hence the type assertion.
-	trafficClient, ok := s.client.(traffic.Kafka)
+	trafficClient, ok := client.(traffic.Kafka)
 	if !ok {
 		return errors.New("the Kafka client built into this operator has no methods to read offsets and groups: report this to its maintainers")
 	}
@@ -142,27 +138,6 @@ func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling
 	return nil
 }
 
-func (r *Reconciler) connect(ctx context.Context, kafka *apiv1.Kafka, s *samplingState) error {
-	if s.client != nil && s.settings == driver.ConnectionSettingsOf(kafka) && r.env.Clock.Since(s.connectedAt) < clientLifetime {
-		return nil
-	}
-	s.disconnect()
-	newClient, err := r.env.Connect(ctx, s.cluster)
-	if err == nil {
-		s.client = newClient
-		s.settings = driver.ConnectionSettingsOf(kafka)
-		s.connectedAt = r.env.Clock.Now()
-	}
-	return err
-}
-
-func (s *samplingState) disconnect() {
-	if s.client != nil {
-		s.client.Close()
-		s.client = nil
-	}
-}
-
 // scheduleNext schedules the next sample, and records one Warning if samples keep failing.
 func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *samplingState, err error) {
 	if r.measurements.Latest(s.cluster) == nil {
@@ -175,7 +150,6 @@ func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *sa
 		s.hasWarned = false
 		return
 	}
-	s.disconnect() // the nodes may have other addresses now
 	s.nextSampleAt = now.Add(sampleRetry)
 	ctrl.LoggerFrom(ctx).V(1).Info("Failed to sample the traffic", "kafka", s.cluster.Name.String(), "error", err.Error())
 	if !s.hasWarned && now.Sub(s.succeededAt) >= failureGracePeriod {
@@ -202,12 +176,11 @@ func (r *Reconciler) stopSampling(k driver.Key) {
 	delete(r.clusters, k)
 	r.mu.Unlock()
 	if s != nil {
-		s.disconnect()
 		r.forgetTraffic(s.cluster)
 	}
 }
 
-// Close closes all clients and drops all measurements. It must only be called after the workers have stopped.
+// Close drops all measurements. It must only be called after the last reconciliation.
 func (r *Reconciler) Close() {
 	for _, k := range slices.Collect(maps.Keys(r.clusters)) {
 		r.stopSampling(k)

@@ -31,11 +31,11 @@ type accessResult struct {
 }
 
 // isAccessCheckDue reports whether to check the access although no broker has to be emptied or filled. Users should
-// learn what is missing before they scale the cluster.
+// learn what is missing before they scale the cluster. A check is due a little early, because perobject.Run shortens pauses.
 func (s *reconciliation) isAccessCheckDue() bool {
 	access := s.inMemory.lastAccess
 	return access.err != nil || access.settings != driver.ConnectionSettingsOf(s.kafka) ||
-		s.env.Clock.Since(access.checkedAt) >= accessCheckInterval || s.Request.State == apiv1.RebalancePendingProposal
+		s.env.Clock.Since(access.checkedAt) >= accessCheckInterval-pollInterval || s.Request.State == apiv1.RebalancePendingProposal
 }
 
 func (s *reconciliation) recordAccess(err error) {

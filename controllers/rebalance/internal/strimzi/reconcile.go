@@ -24,7 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
 
-// pollInterval is how often to check whether Strimzi scales a cluster.
+// pollInterval is how often to check a cluster that is not at rest.
 const pollInterval = 30 * time.Second
 
 // Reconciler reconciles the Kafkas with the annotation sluice.dev/rebalance.
@@ -69,7 +69,7 @@ func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
 	return &Reconciler{env: env, measurements: measurements, store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env)}
 }
 
-// Close releases all clients and locks, after the workers have stopped.
+// Close releases all clients and locks, after the last reconciliation.
 func (r *Reconciler) Close() { r.executions.EndAll() }
 
 // Reconcile reads a Kafka, decides whether replicas have to be moved, and acts on that decision.
@@ -164,6 +164,10 @@ func (s *reconciliation) reportWait(ctx context.Context, d strimziscaling.Decisi
 		requeueAfter = driver.WaitPollInterval
 	case s.RecentFailure != "":
 		requeueAfter = min(requeueAfter, max(s.inMemory.scalingRunner.RetryIn(), driver.Immediately))
+	case d.State == strimziscaling.Idle && s.BrokerChanges.Settled() && s.Request.Text == "" && !s.kafka.KeepsBalanced():
+		// Only a change of the Kafka or its pools brings work, and both are watched. The offer of a rebalance that
+		// sluice.dev/keep-balanced makes is in a ConfigMap, which is not.
+		requeueAfter = accessCheckInterval
 	}
 	if d.NeedsUser {
 		return requeueAfter, s.writeFailure(ctx, d.Message)

@@ -1,4 +1,4 @@
-package connection
+package reach
 
 import (
 	"strings"
@@ -50,16 +50,16 @@ func TestUserSecretCannotUseTheOperatorIAMRoleOAuthOrUnencryptedPasswords(t *tes
 			if err != nil {
 				t.Fatal(err)
 			}
-			cluster := Cluster{Kafka: &types.NamespacedName{Namespace: "ns", Name: "k"}, ListenerNamed: test.named}
+			settings, route := Settings{Kafka: &types.NamespacedName{Namespace: "ns", Name: "k"}, ListenerNamed: test.named}, Route{}
 			if test.tls {
-				cluster.Security.TLS = &security.TLS{}
+				route.Security.TLS = &security.TLS{}
 			}
-			if why := explainRefusedCredentials(cluster, own); (why == "") != (test.says == "") || !strings.Contains(why, test.says) {
-				t.Errorf("refused since %q, want %q", why, test.says)
+			if err := settings.checkCredentials(own, route); (err == nil) != (test.says == "") || err != nil && !strings.Contains(err.Error(), test.says) {
+				t.Errorf("refused since %v, want %q", err, test.says)
 			}
-			cluster.Kafka = nil
-			if why := explainRefusedCredentials(cluster, own); why != "" {
-				t.Errorf("refused for an external cluster: %s", why)
+			settings.Kafka = nil
+			if err := settings.checkCredentials(own, route); err != nil {
+				t.Errorf("refused for an external cluster: %v", err)
 			}
 		})
 	}
