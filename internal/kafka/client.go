@@ -52,6 +52,9 @@ type Config struct {
 	// negotiate versions, and the extra attempts that are started while a slow read is still waiting. Observe is called
 	// concurrently.
 	Observe func(api string, d time.Duration, err error)
+	// OnFailure, if set, is called concurrently for each attempt that fails, including the attempts that Observe leaves out. A
+	// canceled attempt is not a failure.
+	OnFailure func(error)
 }
 
 // Client makes batch calls to one Kafka cluster. It can be used concurrently.
@@ -73,6 +76,7 @@ type Client struct {
 	// allowedHosts is Config.Hosts.
 	allowedHosts transport.Hosts
 	observe      func(api string, d time.Duration, err error)
+	onFailure    func(error)
 	// brokerRotation counts the requests that any broker can answer, so that each request starts with a different broker.
 	brokerRotation atomic.Uint64
 	// sampleRotation is a counter that varies which items of a batch are retried individually after Kafka has refused the
@@ -99,6 +103,7 @@ func New(cfg Config) (*Client, error) {
 		security: cfg.Security.WithoutSecrets(),
 		observe:  cfg.Observe,
 
+		onFailure:   cfg.OnFailure,
 		allowKafka3: cfg.AllowKafka3,
 	}
 	c.servers.Store(addresses)

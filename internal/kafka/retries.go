@@ -75,8 +75,12 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 	return nil, &requestError{api: api, target: s.destinationLabel, cause: lastErr}
 }
 
-// refreshAfterError renews the cached state that may have made a request fail: the list of brokers or the credentials.
+// refreshAfterError renews the cached state that may have made a request fail: the list of brokers or the credentials. It
+// also tells the client's owner, which may have newer settings.
 func (c *Client) refreshAfterError(err error) {
+	if c.onFailure != nil && !errors.Is(err, context.Canceled) {
+		c.onFailure(err)
+	}
 	switch {
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrTimeout):
 		// The brokers may have changed since the last request.

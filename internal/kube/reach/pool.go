@@ -99,13 +99,10 @@ func (p *Pool) reuseOrCreate(kept *Client, name types.NamespacedName, route Rout
 	}
 	kept.discard()
 	c := &Client{pool: p, name: name, route: route, controllers: controllers}
-	config, observe := route.Config(p.Finder.live, name), p.Observer(name.Namespace, name.Name)
-	config.Controllers, config.Timeout = controllers, CallTimeout
-	config.Observe = func(api string, d time.Duration, err error) {
-		observe(api, d, err)
-		if err != nil && !errors.Is(err, context.Canceled) {
-			c.hasFailed.Store(true)
-		}
+	config := route.Config(p.Finder.live, name)
+	config.Controllers, config.Timeout, config.Observe = controllers, CallTimeout, p.Observer(name.Namespace, name.Name)
+	config.OnFailure = func(err error) {
+		c.hasFailed.Store(true)
 		if errors.Is(err, kafka.ErrTLS) {
 			p.Finder.noteFailedHandshake(name)
 		}
