@@ -33,11 +33,11 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
 		return
 	}
-	for failures := 0; ; {
-		pause := ReviewInterval
+	var pause time.Duration
+	for failures, period := 0, firstPeriod(ReviewInterval); ; {
 		warning, err := c.checkAutoCreateTopics(ctx)
 		if err == nil {
-			failures = 0
+			failures, pause, period = 0, period, ReviewInterval
 			c.reportConfigWarning(ctx, warning)
 		} else {
 			// An unreachable Kafka is reported when KafkaTopics are reconciled, so it is only logged here.

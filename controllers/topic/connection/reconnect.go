@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -22,14 +23,14 @@ const PodInterval = 5 * time.Second
 // because a problem of one cluster must not stop the operator for all others. It returns only when ctx ends or stop is closed.
 // It calls afterAttempt after each check of the connection, whether or not the check succeeded.
 func (c *Connection) Maintain(ctx context.Context, stop <-chan struct{}, afterAttempt func()) {
-	for failures := 0; ; {
-		pause := secretPollInterval
+	var pause time.Duration
+	for failures, period := 0, firstPeriod(secretPollInterval); ; {
 		err := c.Check(ctx)
 		if ctx.Err() != nil {
 			return
 		}
 		if err == nil {
-			failures = 0
+			failures, pause, period = 0, period, secretPollInterval
 		} else {
 			pause = batch.Backoff(failures)
 			if errors.Is(err, brokerhosts.ErrNoPod) {
@@ -43,6 +44,10 @@ func (c *Connection) Maintain(ctx context.Context, stop <-chan struct{}, afterAt
 		}
 	}
 }
+
+// firstPeriod returns a random pause between half of a period and all of it, so that clusters that start together are not polled
+// together.
+func firstPeriod(period time.Duration) time.Duration { return wait.Jitter(period/2, 1) }
 
 // waitForNextCheck waits until the next check is due. It returns false if the connection is no longer needed.
 func (c *Connection) waitForNextCheck(ctx context.Context, stop <-chan struct{}, pause time.Duration) bool {
