@@ -233,7 +233,7 @@ func TestValidationIgnoresTheObservedStateOfAStrimziClusterIfItIsStale(t *testin
 		want       bool
 	}{
 		"they are current":             {apiv1.AnnotationSluiceRebalance, time.Hour, true},
-		"they have expired":            {apiv1.AnnotationSluiceRebalance, -time.Second, false},
+		"they have expired":            {apiv1.AnnotationSluiceRebalance, -time.Second, true},
 		"the annotation was removed":   {"example.com/other", time.Hour, false},
 		"Sluice is asked to run Kafka": {apiv1.AnnotationSluiceManaged, time.Hour, false},
 	} {

@@ -234,7 +234,7 @@ func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 		},
 		"what was observed before Kafka stopped answering is outdated": {
 			old: five, pool: pool("a", 3), seen: unanswered(observe(3, 0, 1, 2, 3, 4)), want: []string{scaleDown},
-			text: []string{"it is not known how many replicas they hold, because Kafka has not answered since 1970-01-01T00:01:00Z"},
+			text: []string{"it is not known how many replicas they hold, because Sluice has not observed Kafka since 1970-01-01T00:01:00Z"},
 		},
 		"what is not known is not said to be nothing": {
 			old: five, pool: pool("a", 3), want: []string{scaleDown}, text: []string{"brokers 3, 4", "it is not known how many replicas they hold"},

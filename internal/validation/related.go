@@ -102,10 +102,10 @@ func relatedToUserOrConnector(ctx context.Context, s Source, o *untyped.Object, 
 // publishes in a ConfigMap. The facts have two possible authors, and are dropped as outdated if their author is not responsible
 // for the cluster anymore:
 //   - The cluster controller writes facts without an expiry. They become Related.SluiceClusterFacts if Sluice runs the Kafka.
-//   - Sluice's monitor of a Strimzi cluster writes facts with an expiry. They become Related.StrimziClusterFacts if they have not expired
-//     and Sluice still moves the replicas of that cluster.
+//   - Sluice's monitor of a Strimzi cluster writes facts with an expiry. They become Related.StrimziClusterFacts if Sluice still
+//     moves the replicas of that cluster. Expired facts are marked as unobserved, and keep causing refusals.
 //
-// If kafka is nil, only the expiry is checked.
+// If kafka is nil, there is no annotation whose removal would end those refusals, so expired facts are dropped.
 func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	related, err := s.Cluster(ctx, namespace, name, kafka)
 	published := related.SluiceClusterFacts
@@ -116,9 +116,9 @@ func findPoolsAndFacts(ctx context.Context, s Source, namespace, name string, ka
 		if kafka == nil || kafka.HandedOver() { // HandedOver means that Sluice runs the cluster instead of Strimzi
 			related.SluiceClusterFacts = published
 		}
-	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).RebalanceOwner() == moves.SluiceBesideStrimzi):
+	case kafka == nil && time.Now().Before(*published.ExpiresAt), kafka != nil && moves.PolicyOf(kafka).RebalanceOwner() == moves.SluiceBesideStrimzi:
 		// SluiceBesideStrimzi means that Strimzi runs the cluster, and Sluice moves its replicas.
-		related.StrimziClusterFacts = published
+		related.StrimziClusterFacts = published.At(time.Now())
 	}
 	return related, err
 }

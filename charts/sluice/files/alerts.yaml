@@ -1,6 +1,10 @@
 # Prometheus rules for Sluice. docs/guides/alerts.md says what to do about each alert.
 # The chart replaces the job sluice/sluice with the namespace and the name of its release.
 # No alert keeps the label of a pod, so that it goes on when another replica becomes the leader.
+#
+# A critical alert about a Kafka cluster must not resolve because Sluice has lost sight of the cluster. Each of these rules
+# therefore repeats its own firing ALERTS series while Sluice reports a gap that can hide the problem, and for 15 minutes after
+# the cluster's metrics have disappeared. If the operator is gone, SluiceDown or SluiceNoLeader fires within that time.
 groups:
   - name: sluice
     rules:
@@ -48,6 +52,9 @@ groups:
         expr: |
           max by (job, namespace, cluster) (sluice_cluster_reachable{job="sluice/sluice"}) == 0
           and on (job, namespace, cluster) sluice_cluster_nodes{job="sluice/sluice"} > 0
+          or max by (job, namespace, cluster) (ALERTS{job="sluice/sluice", alertname="SluiceClusterUnreachable", alertstate="firing"}) and on (job, namespace, cluster) (
+            last_over_time(sluice_cluster_reachable{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_cluster_reachable{job="sluice/sluice"}
+          )
         for: 10m
         labels: {severity: critical}
         annotations:
@@ -57,7 +64,13 @@ groups:
 
       - alert: SluiceClusterDataAtRisk
         expr: |
-          max by (job, namespace, cluster, reason) (sluice_cluster_condition{job="sluice/sluice", reason=~"DiskTerminating|LogDirOffline|MetadataMissing"})
+          max by (job, namespace, cluster, reason) (
+            sluice_cluster_condition{job="sluice/sluice", reason=~"DiskTerminating|LogDirOffline|MetadataMissing"}
+            or ALERTS{job="sluice/sluice", alertname="SluiceClusterDataAtRisk", alertstate="firing"} and on (job, namespace, cluster) (
+              sluice_health_problem{job="sluice/sluice", problem=~"BrokersDown|BrokersNotAnswering"}
+              or last_over_time(sluice_cluster_reachable{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_cluster_reachable{job="sluice/sluice"} == 1
+            )
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -67,7 +80,13 @@ groups:
 
       - alert: SluiceNoActiveController
         expr: |
-          max by (job, namespace, cluster) (sluice_health_problem{job="sluice/sluice", problem="NoActiveController"})
+          max by (job, namespace, cluster) (
+            sluice_health_problem{job="sluice/sluice", problem="NoActiveController"}
+            or ALERTS{job="sluice/sluice", alertname="SluiceNoActiveController", alertstate="firing"} and on (job, namespace, cluster) (
+              sluice_health_problem{job="sluice/sluice", problem=~"NotObserved|UnknownQuorum"}
+              or last_over_time(sluice_health_state{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_health_state{job="sluice/sluice"}
+            )
+          )
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -78,7 +97,13 @@ groups:
       # The next three are timed for each broker, so that a long rolling restart does not add up to an alert.
       - alert: SluicePartitionsOffline
         expr: |
-          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="OfflinePartitions"})
+          max by (job, namespace, cluster, broker) (
+            sluice_health_problem{job="sluice/sluice", problem="OfflinePartitions"}
+            or ALERTS{job="sluice/sluice", alertname="SluicePartitionsOffline", alertstate="firing"} and on (job, namespace, cluster) (
+              sluice_health_problem{job="sluice/sluice", problem=~"NotObserved|NoActiveController|StaleMetadata|HiddenTopics"}
+              or last_over_time(sluice_health_state{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_health_state{job="sluice/sluice"}
+            )
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -88,7 +113,13 @@ groups:
 
       - alert: SluicePartitionsUnderMinISR
         expr: |
-          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="UnderMinISR"})
+          max by (job, namespace, cluster, broker) (
+            sluice_health_problem{job="sluice/sluice", problem="UnderMinISR"}
+            or ALERTS{job="sluice/sluice", alertname="SluicePartitionsUnderMinISR", alertstate="firing"} and on (job, namespace, cluster) (
+              sluice_health_problem{job="sluice/sluice", problem=~"NotObserved|NoActiveController|StaleMetadata|HiddenTopics|UnknownMinISR"}
+              or last_over_time(sluice_health_state{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_health_state{job="sluice/sluice"}
+            )
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -118,13 +149,33 @@ groups:
 
       - alert: SluiceDiskFull
         expr: |
-          max by (job, namespace, cluster, broker) (sluice_health_disk_used_ratio{job="sluice/sluice"}) >= 0.95
+          max by (job, namespace, cluster, broker) (
+            sluice_health_disk_used_ratio{job="sluice/sluice"} >= 0.95
+            or ALERTS{job="sluice/sluice", alertname="SluiceDiskFull", alertstate="firing"} and on (job, namespace, cluster, broker)
+              sluice_health_problem{job="sluice/sluice", problem=~"BrokersDown|BrokersNotAnswering|DisksOffline|UnknownDiskUsage"}
+            or ALERTS{job="sluice/sluice", alertname="SluiceDiskFull", alertstate="firing"} and on (job, namespace, cluster) (
+              sluice_health_problem{job="sluice/sluice", problem="NotObserved"}
+              or last_over_time(sluice_health_state{job="sluice/sluice"}[15m]) unless on (job, namespace, cluster) sluice_health_state{job="sluice/sluice"}
+            )
+          )
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: A broker is running out of disk space.
-          description: A disk of broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Enlarge it now, or move replicas while the broker still runs. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          description: A disk of broker {{ $labels.broker }} is at least 95% full. Enlarge it now, or move replicas while the broker still runs. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicediskfull
+
+      # The operator also exports NotObserved if its last report is too old.
+      - alert: SluiceHealthReportOutdated
+        expr: |
+          max by (job, namespace, cluster) (sluice_health_observed_timestamp_seconds{job="sluice/sluice"})
+          and on (job, namespace, cluster) sluice_health_problem{job="sluice/sluice", problem="NotObserved"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Sluice's last observation of a Kafka cluster is too old.
+          description: Sluice has not observed the cluster {{ if gt $value 0.0 }}since {{ $value | humanizeTimestamp }}{{ else }}yet{{ end }}, so new problems cause no alerts. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the cause.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicehealthreportoutdated
 
       - alert: SluiceHealthUnknown
         expr: |
@@ -153,6 +204,9 @@ groups:
         expr: |
           min by (job, namespace, cluster) (sluice_cluster_certificate_expiration_timestamp_seconds{job="sluice/sluice"}) < time() + 86400
           and on (job, namespace, cluster) sluice_cluster_condition{job="sluice/sluice", reason=~"CertificateNotRenewed|CertificateExpired|CertManagerMissing"}
+          or min by (job, namespace, cluster) (last_over_time(sluice_cluster_certificate_expiration_timestamp_seconds{job="sluice/sluice"}[15m]))
+          and on (job, namespace, cluster) ALERTS{job="sluice/sluice", alertname="SluiceClusterCertificateExpiring", alertstate="firing"}
+          unless on (job, namespace, cluster) sluice_cluster_reachable{job="sluice/sluice"}
         for: 1m
         labels: {severity: critical}
         annotations:

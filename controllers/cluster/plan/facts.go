@@ -13,11 +13,12 @@ import (
 // is nothing to write. The facts are the observed state of Kafka, such as its brokers and their replicas. The admission webhooks
 // and the other controllers read the facts instead of asking Kafka.
 //
-// Values that could not be observed are left out. If Kafka did not answer at all, the previous facts stay, and are marked with
+// Values that could not be observed are left out, or marked as last known. If Kafka did not answer at all, the previous facts stay, and are marked with
 // the time from which they may be outdated.
 func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.ConfigMap, error) {
 	current := facts.Of(observation)
 	if current != nil {
+		current.KeepLastKnown(s.Facts, observation, nil)
 		current.MetadataVolumes = p.metadataVolumes()
 		for i := range current.Brokers {
 			b := &current.Brokers[i]

@@ -11,11 +11,14 @@ import (
 )
 
 // health returns the health of the Kafka cluster, which the operator publishes in a ConfigMap. If it is not certain that a
-// running operator keeps that ConfigMap up to date, the state is Unknown, and the message says why.
+// running operator keeps that ConfigMap up to date, or if the report is too old, the state is Unknown, and the message says why.
 func (c *cluster) health() Health {
 	name := health.ConfigMapName(c.name)
 	record, err := health.ParseRecord(c.configMapData(name))
-	unknown := Health{State: health.Unknown, Message: c.whyNotMonitored()}
+	unknown := Health{State: health.Unknown, ObservedAt: record.ObservedAt, Message: c.whyNotMonitored()}
+	if unknown.Message == "" && record.IsOutdated(c.podsReadAt) {
+		unknown.Message = "the operator's report is too old"
+	}
 	switch {
 	case unknown.Message != "" && err == nil:
 		unknown.Message += ". The last report was " + string(record.State)
@@ -27,7 +30,7 @@ func (c *cluster) health() Health {
 	case err != nil:
 		unknown.Message = fmt.Sprintf("ConfigMap %s cannot be read: %v", name, err)
 	default:
-		h := Health{State: record.State, Since: record.Since}
+		h := Health{State: record.State, Since: record.Since, ObservedAt: record.ObservedAt}
 		for _, p := range record.Problems {
 			h.Problems = append(h.Problems, Item{Reason: string(p.Kind), Message: p.Message, Since: p.Since, Next: c.stepsForProblem(p)})
 		}

@@ -100,6 +100,8 @@ const (
 type Health struct {
 	State health.State `json:"state"`
 	Since time.Time    `json:"since,omitzero"`
+	// ObservedAt is when the operator last observed the cluster. It is zero if that is not known.
+	ObservedAt time.Time `json:"observedAt,omitzero"`
 	// Message says why the operator's health report is missing or may be outdated. It is empty if the report is current.
 	Message  string `json:"message,omitempty"`
 	Problems []Item `json:"problems,omitempty"`

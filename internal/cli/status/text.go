@@ -129,10 +129,16 @@ func (p *page) writeCluster(c *ClusterReport) {
 // the rows above give a cause for every pod that is down. connectionIsExplained means that a row below says why Sluice cannot
 // connect to Kafka.
 func (p *page) writeHealth(h Health, allDownPodsHaveACause, connectionIsExplained bool) {
+	var age string
+	if !h.ObservedAt.IsZero() {
+		age = ", last observed " + p.formatAge(h.ObservedAt) + " ago"
+	} else if h.State != health.Unknown {
+		age = ", but the report's age is not known"
+	}
 	if h.Message != "" {
-		p.writeRow("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
+		p.writeRow("Health", fmt.Sprintf("%s: %s%s.", h.State, h.Message, age))
 	} else {
-		p.writeRow("Health", fmt.Sprintf("%s for %s", h.State, p.formatAge(h.Since)))
+		p.writeRow("Health", fmt.Sprintf("%s for %s%s", h.State, p.formatAge(h.Since), age))
 	}
 	for _, problem := range h.Problems {
 		if connectionIsExplained && problem.Reason == string(health.NotObserved) {

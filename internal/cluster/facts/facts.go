@@ -33,7 +33,7 @@ type Cluster struct {
 	// UnobservedSince is when Kafka stopped answering, or nil while it answers. If it is set, all other fields date from
 	// before that time, and may be outdated.
 	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
-	// ExpiresAt is when the facts stop being valid. It is set only for clusters that Strimzi runs, and the operator's health
+	// ExpiresAt is when the facts stop being current (see At). It is set only for clusters that Strimzi runs, and the operator's health
 	// monitor keeps extending it for as long as it can observe Kafka.
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 	// Brokers that are registered, fenced ones included.
@@ -59,6 +59,9 @@ type Broker struct {
 	RackBoundReplicas int64 `json:"rackBoundReplicas,omitempty"`
 	// Volumes lists the log directories that the broker reports. It is nil if the broker did not answer.
 	Volumes []Volume `json:"volumes,omitempty"`
+	// UnobservedVolumes has the last known replica counts of the volumes that are missing from Volumes, because the broker did not
+	// answer or the log directory is offline.
+	UnobservedVolumes []Volume `json:"unobservedVolumes,omitempty"`
 	// Cordoned reports whether the broker accepts no new replicas (KIP-1066). It is nil if the broker was not asked.
 	Cordoned *bool `json:"cordoned,omitempty"`
 	// Draining reports whether the broker's replicas are being moved away.
@@ -76,6 +79,8 @@ type Volume struct {
 	// Capacity and Used are the total and the used bytes of the volume's file system. Capacity is zero if they are not known.
 	Capacity int64 `json:"capacity,omitempty"`
 	Used     int64 `json:"used,omitempty"`
+	// UnobservedSince is set only in Broker.UnobservedVolumes.
+	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
 }
 
 // TopicFactor is a topic with its replication factor.
@@ -84,6 +89,8 @@ type TopicFactor struct {
 	Topic string `json:"topic"`
 	// Factor is the largest number of replicas of any of its partitions.
 	Factor int64 `json:"replicationFactor"`
+	// UnobservedSince is set if the topic is known only from earlier facts.
+	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
 }
 
 // Name returns the name of the ConfigMap with a cluster's facts, which is in the Kafka's namespace.
@@ -186,11 +193,12 @@ func (b Broker) validate() error {
 	if !isValidCountOrBytes(b.RackBoundReplicas) {
 		return fmt.Errorf("the count %d of rack-bound replicas is negative or too large", b.RackBoundReplicas)
 	}
-	if len(b.Volumes) > maxVolumes {
-		return fmt.Errorf("%d volumes are more than %d", len(b.Volumes), maxVolumes)
+	volumes := b.LastKnownVolumes()
+	if len(volumes) > maxVolumes {
+		return fmt.Errorf("%d volumes are more than %d", len(volumes), maxVolumes)
 	}
 	seen := map[int64]bool{}
-	for _, v := range b.Volumes {
+	for _, v := range volumes {
 		if v.ID < 0 || !isValidCountOrBytes(v.Replicas) || !isValidCountOrBytes(v.Bytes) || !isValidCountOrBytes(v.Capacity) || !isValidCountOrBytes(v.Used) || seen[v.ID] {
 			return fmt.Errorf("volume %d is given twice, or its ID, its replica count or one of its sizes is negative or too large", v.ID)
 		}
@@ -277,14 +285,17 @@ func (b Broker) Bytes() (int64, bool) {
 }
 
 // ReplicaCount returns how many replicas the broker holds, according to the cluster's metadata or to the broker's log
-// directories, whichever number is higher. It returns false if neither is known.
+// directories, whichever number is higher. Without the metadata, unobserved volumes count too. It returns false
+// if neither the metadata nor any volume is known.
 func (b Broker) ReplicaCount() (int64, bool) {
 	if b.Replicas == nil && b.Volumes == nil {
 		return 0, false
 	}
 	var onVolumes int64
-	for _, v := range b.Volumes {
-		onVolumes = cappedSum(onVolumes, v.Replicas)
+	for _, v := range b.LastKnownVolumes() {
+		if v.UnobservedSince == nil || b.Replicas == nil {
+			onVolumes = cappedSum(onVolumes, v.Replicas)
+		}
 	}
 	if b.Replicas == nil {
 		return onVolumes, true

@@ -18,7 +18,7 @@ const (
 	// refreshInterval is how often the facts are rewritten if only small size changes have occurred, or to keep them from
 	// expiring. Writes are kept rare because each causes an event for all watchers.
 	refreshInterval = 10 * time.Minute
-	// LifetimeWithStrimzi is how long the facts of a cluster that Strimzi runs are valid (see Cluster.ExpiresAt). The operator's health
+	// LifetimeWithStrimzi is how long the facts of a cluster that Strimzi runs are current (see Cluster.ExpiresAt). The operator's health
 	// monitor renews them only while it can observe Kafka. The facts of a cluster that Sluice runs do not expire.
 	LifetimeWithStrimzi = refreshInterval + 5*time.Minute
 
@@ -34,10 +34,10 @@ const (
 
 // DesiredConfigMap returns the ConfigMap that should replace stored, or nil if there is nothing to write. stored is nil if no ConfigMap
 // exists yet. Normally the result holds the current facts. If Kafka did not answer, current is nil, and the result holds the
-// stored facts with UnobservedSince set to now.
+// stored facts with UnobservedSince set.
 func DesiredConfigMap(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Cluster, now time.Time) (*corev1.ConfigMap, error) {
 	if current == nil {
-		if current = withUnobservedSince(stored, now); current == nil {
+		if current = lastKnown(stored, now); current == nil {
 			return nil, nil
 		}
 	}
@@ -51,20 +51,6 @@ func DesiredConfigMap(kafka *apiv1.Kafka, stored *corev1.ConfigMap, current *Clu
 		APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: kafka.Name, UID: kafka.UID, Controller: new(true),
 	}}
 	return cm, nil
-}
-
-// withUnobservedSince returns the stored facts with UnobservedSince set. It returns nil if there are no readable facts, or if
-// the field is already set.
-func withUnobservedSince(stored *corev1.ConfigMap, since time.Time) *Cluster {
-	if stored == nil {
-		return nil
-	}
-	last, err := Decode(stored)
-	if err != nil || last.UnobservedSince != nil {
-		return nil
-	}
-	last.UnobservedSince = &since
-	return &last
 }
 
 // WorthWriting reports whether the next ConfigMap should replace the stored ConfigMap. A large size change is written at

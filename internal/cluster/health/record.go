@@ -30,11 +30,16 @@ func (s State) IsWorseThan(other State) bool {
 	return slices.Index(statesWorstFirst, s) < slices.Index(statesWorstFirst, other)
 }
 
-// Record is the health of a cluster as the operator publishes it in a ConfigMap. It has no time of observation, so that
-// it changes only when the health does.
+// MaxAge is how long a Record describes its cluster after the observation.
+const MaxAge = 5 * time.Minute
+
+// Record is the health of a cluster as the operator publishes it in a ConfigMap.
 type Record struct {
 	State State
 	Since time.Time
+	// ObservedAt is when the last successful observation began. It is zero if the cluster has never been observed, and in the
+	// records of Sluice 0.4.0 and earlier.
+	ObservedAt time.Time
 	// Problems lists the current problems, with the most urgent first.
 	Problems []Problem
 }
@@ -52,19 +57,28 @@ func ConfigMapName(kafka string) string { return kafka + "-sluice-health" }
 
 // Keys of the ConfigMap.
 const (
-	keyState    = "state"
-	keySince    = "since"
-	keyProblems = "problems"
+	keyState      = "state"
+	keySince      = "since"
+	keyProblems   = "problems"
+	keyObservedAt = "observedAt"
 )
+
+// IsOutdated reports whether the record is older than MaxAge. Every reader must then treat the state as Unknown. A record that
+// already says that the cluster is NotObserved stays valid, and so does a record without a time.
+func (r Record) IsOutdated(now time.Time) bool {
+	return !r.ObservedAt.IsZero() && now.Sub(r.ObservedAt).Abs() > MaxAge &&
+		!slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Kind == NotObserved })
+}
 
 // Findings returns the findings in Broken, Risks and Unknown as one list. It leaves out Notices, which describe harmless
 // states such as a reassignment in flight.
 func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
 
-// Next returns the record after a new observation. A state or a problem that persists keeps its Since time.
+// Next returns the record after a new observation. A state or a problem that persists keeps its Since time. The caller
+// advances ObservedAt if the observation has succeeded.
 func (r Record) Next(found []Finding, now time.Time) Record {
 	now = now.UTC().Truncate(time.Second)
-	next := Record{State: Healthy, Since: now, Problems: []Problem{}}
+	next := Record{State: Healthy, Since: now, ObservedAt: r.ObservedAt, Problems: []Problem{}}
 	for _, f := range found {
 		p := Problem{Kind: f.Kind, Message: f.Message, Brokers: f.Brokers, Since: now}
 		if i := slices.IndexFunc(r.Problems, func(before Problem) bool { return before.Kind == f.Kind }); i >= 0 {
@@ -95,6 +109,9 @@ func (r Record) Data(existing map[string]string) map[string]string {
 	data[keyState] = string(r.State)
 	data[keySince] = r.Since.Format(time.RFC3339)
 	data[keyProblems] = string(problems)
+	if !r.ObservedAt.IsZero() {
+		data[keyObservedAt] = r.ObservedAt.UTC().Format(time.RFC3339)
+	}
 	return data
 }
 
@@ -108,6 +125,11 @@ func ParseRecord(data map[string]string) (r Record, err error) {
 	}
 	if r.Since, err = time.Parse(time.RFC3339, data[keySince]); err != nil {
 		return invalid(keySince)
+	}
+	if text, found := data[keyObservedAt]; found {
+		if r.ObservedAt, err = time.Parse(time.RFC3339, text); err != nil {
+			return invalid(keyObservedAt)
+		}
 	}
 	if json.Unmarshal([]byte(data[keyProblems]), &r.Problems) != nil {
 		return invalid(keyProblems)

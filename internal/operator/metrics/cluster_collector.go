@@ -39,12 +39,12 @@ type clusterCollector struct {
 	descs []*prometheus.Desc
 
 	mu sync.Mutex
-	// seriesByCluster is keyed by the namespace and name of the Kafka.
-	seriesByCluster map[[2]string][]prometheus.Metric
+	// seriesByCluster is keyed by the namespace and name of the Kafka. Each scrape calls the functions.
+	seriesByCluster map[[2]string]func() clusterGauges
 }
 
 func newClusterCollector(reg prometheus.Registerer, descs ...*prometheus.Desc) *clusterCollector {
-	c := &clusterCollector{descs: descs, seriesByCluster: map[[2]string][]prometheus.Metric{}}
+	c := &clusterCollector{descs: descs, seriesByCluster: map[[2]string]func() clusterGauges{}}
 	if reg != nil {
 		reg.MustRegister(c)
 	}
@@ -63,15 +63,22 @@ func (c *clusterCollector) Collect(ch chan<- prometheus.Metric) {
 	c.mu.Lock()
 	clusters := slices.Collect(maps.Values(c.seriesByCluster))
 	c.mu.Unlock()
-	for _, series := range slices.Concat(clusters...) {
-		ch <- series
+	for _, gauges := range clusters {
+		for _, series := range gauges().series {
+			ch <- series
+		}
 	}
 }
 
 func (c *clusterCollector) replace(g clusterGauges) {
+	c.replaceFunc(g.namespace, g.cluster, func() clusterGauges { return g })
+}
+
+// replaceFunc is replace for series that depend on the time of the scrape.
+func (c *clusterCollector) replaceFunc(namespace, cluster string, gauges func() clusterGauges) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.seriesByCluster[[2]string{g.namespace, g.cluster}] = slices.Collect(maps.Values(g.series))
+	c.seriesByCluster[[2]string{namespace, cluster}] = gauges
 }
 
 func (c *clusterCollector) forget(namespace, cluster string) {

@@ -2,6 +2,9 @@ package metrics
 
 import (
 	"strconv"
+	"time"
+
+	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
@@ -11,14 +14,35 @@ var (
 	healthProblem    = clusterDesc("sluice_health_problem", "1 for each problem, and each broker that causes it.", "problem", "broker")
 	healthPartitions = clusterDesc("sluice_health_partitions", "Partitions by their worst problem (OfflinePartitions, UnderMinISR, UnderReplicated).", "problem")
 	healthDiskUsed   = clusterDesc("sluice_health_disk_used_ratio", "Used share of the fullest disk of a broker, from 0 to 1.", "broker")
+	healthObservedAt = clusterDesc("sluice_health_observed_timestamp_seconds", "When the cluster was last observed; 0 if that is not known.")
 )
 
 // Health exports the result of a cluster's health check. It is a method of Rebalance because the rebalance controller runs
 // that check. findings are the problems that the check found. observation is nil if Kafka did not answer, and the partition
-// counts and the disk usage are then left out.
-func (m *Rebalance) Health(namespace, cluster string, state health.State, findings []health.Finding, observation *health.Cluster) {
+// counts and the disk usage are then left out. Once the record is outdated, a scrape gets the series of an unobserved cluster.
+func (m *Rebalance) Health(namespace, cluster string, record health.Record, findings []health.Finding, observation *health.Cluster, c clock.PassiveClock) {
+	current := healthGauges(namespace, cluster, record.State, record.ObservedAt, findings, observation)
+	m.health.replaceFunc(namespace, cluster, func() clusterGauges {
+		if record.IsOutdated(c.Now()) {
+			return unobservedGauges(namespace, cluster, record.ObservedAt)
+		}
+		return current
+	})
+}
+
+// HealthNotChecked exports a cluster whose first check has not ended yet. observedAt comes from its stored record.
+func (m *Rebalance) HealthNotChecked(namespace, cluster string, observedAt time.Time) {
+	m.health.replace(unobservedGauges(namespace, cluster, observedAt))
+}
+
+func unobservedGauges(namespace, cluster string, observedAt time.Time) clusterGauges {
+	return healthGauges(namespace, cluster, health.Unknown, observedAt, []health.Finding{{Kind: health.NotObserved}}, nil)
+}
+
+func healthGauges(namespace, cluster string, state health.State, observedAt time.Time, findings []health.Finding, observation *health.Cluster) clusterGauges {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(healthState, 1, string(state))
+	series.add(healthObservedAt, float64(max(0, observedAt.Unix())))
 	partitions := map[health.Kind]int{}
 	for _, f := range findings {
 		partitions[f.Kind] = f.Partitions.Count()
@@ -40,7 +64,7 @@ func (m *Rebalance) Health(namespace, cluster string, state health.State, findin
 			}
 		}
 	}
-	m.health.replace(series)
+	return series
 }
 
 // ForgetHealth deletes the series of a cluster that is no longer observed.

@@ -42,7 +42,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
 		}, []string{"namespace", "cluster", "api", "result"}),
 		traffic: newClusterCollector(reg, brokerTraffic, partitionTraffic, trafficWindow, trafficWindowEnd, trafficInaccuracyReason),
-		health:  newClusterCollector(reg, healthState, healthProblem, healthPartitions, healthDiskUsed),
+		health:  newClusterCollector(reg, healthState, healthProblem, healthPartitions, healthDiskUsed, healthObservedAt),
 	}
 }
 

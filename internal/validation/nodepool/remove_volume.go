@@ -3,6 +3,7 @@ package nodepool
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
@@ -56,7 +57,7 @@ func (in input) whyVolumeContentsUnknown() string {
 		return "the pool does not list its nodes"
 	}
 	for _, id := range ids {
-		if b, registered := clusterFacts.Broker(id); registered && b.Volumes == nil {
+		if b, registered := clusterFacts.Broker(id); registered && (b.Volumes == nil || len(b.UnobservedVolumes) > 0) {
 			return fmt.Sprintf("broker %d has not reported its volumes", id)
 		}
 	}
@@ -96,7 +97,8 @@ func checkVolumesReplaced(in input) []rule.Finding {
 
 var volumeHoldsReplicas = rule.Rule[input]{
 	Name: "pool-volume-holds-replicas",
-	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, the rule only warns, " +
+	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice can no longer observe the volume, the last known replicas count. " +
+		"If Sluice does not know what the volume holds, the rule only warns, " +
 		"unless the Kafka is protected. Then each PVC of the volume needs `sluice.dev/deletion-policy: delete`, or, where Sluice may not read PVCs, " +
 		"the protection must be lifted. In a Strimzi cluster, the rule also warns about an empty volume, which can get new replicas until its broker has restarted.",
 	Needs:                 rule.NeedsOldObject,
@@ -118,7 +120,8 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 		case content.replicas > 0:
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
-				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.DefaultListLimit), in.describeHowToEmptyVolume())
+				v.id, words.Count(content.replicas, "replica"), words.Brokers(content.brokers, words.DefaultListLimit), in.describeHowToEmptyVolume()) +
+				in.related.DescribeAgeOfFacts(content.unobservedSince)
 		case whyUnknown != "" && howToRelease != "" && in.related.OutsideOfAdmission:
 			f.Message = fmt.Sprintf("data on volume %d would be lost, and the Kafka is protected: admission refuses this change unless Sluice sees "+
 				"that the volume is empty, or its PVCs have the annotation %s: %s", v.id, apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete)
@@ -161,6 +164,8 @@ func (in input) hasControllerMetadata(v volume) bool {
 type volumeContent struct {
 	brokers  []int32
 	replicas int64
+	// unobservedSince is the earliest time at which one of these volumes stopped being reported, or nil.
+	unobservedSince *time.Time
 }
 
 // contentsByVolumeID returns the replicas that the pool's brokers hold, by volume ID.
@@ -175,10 +180,13 @@ func (in input) contentsByVolumeID() map[int64]volumeContent {
 	}
 	all := map[int64]volumeContent{}
 	for _, b := range clusterFacts.Brokers {
-		for _, v := range b.Volumes {
+		for _, v := range b.LastKnownVolumes() {
 			if inPool[b.ID] && v.Replicas > 0 {
 				sum := all[v.ID]
-				all[v.ID] = volumeContent{append(sum.brokers, b.ID), sum.replicas + v.Replicas}
+				if sum.unobservedSince == nil || v.UnobservedSince != nil && v.UnobservedSince.Before(*sum.unobservedSince) {
+					sum.unobservedSince = v.UnobservedSince
+				}
+				all[v.ID] = volumeContent{append(sum.brokers, b.ID), sum.replicas + v.Replicas, sum.unobservedSince}
 			}
 		}
 	}

@@ -159,10 +159,10 @@ func describeDrainInStrimziCluster(k *apiv1.Kafka, brokerCount int) string {
 	return "Sluice empties " + them + " first"
 }
 
-// describeKafkaUnreachable returns the part of a message that says since when Kafka has not answered the operator. The observed
+// describeKafkaUnreachable returns the part of a message that says since when the operator has not observed Kafka. The observed
 // replica counts and sizes may have changed since then.
 func describeKafkaUnreachable(observed *facts.Cluster) string {
-	return "Kafka has not answered since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
+	return "Sluice has not observed Kafka since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
 }
 
 // skipsScaleDownCheck reports whether the Kafka allows its operator to remove brokers that still hold replicas. If Sluice runs
@@ -199,7 +199,7 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 	f.Severity, f.DedupKey = rule.Refuse, highest.Topic
 	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
 		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor (%[4]s)",
-		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag)
+		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag) + in.related.DescribeAgeOfFacts(highest.UnobservedSince)
 	// In a Strimzi cluster, only warn if the pool loses all its brokers, because a pool that replaces it may be applied next.
 	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.SluiceClusterFacts == nil && (newCount == 0 || in.losesBrokerRole()) {
 		f.Severity = rule.Warn

@@ -111,6 +111,6 @@ func checkTooFewBrokersRemain(in input) []rule.Finding {
 		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), DedupKey: strconv.Itoa(len(remaining)), Value: words.List(in.rebalance.Spec.Brokers, words.DefaultListLimit),
 		Message: fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so its replicas cannot move away: "+
 			"list fewer brokers, or lower the replication factor of the topic first (%s)",
-			words.Count(len(remaining), "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag),
+			words.Count(len(remaining), "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag) + in.related.DescribeAgeOfFacts(highest.UnobservedSince),
 	}}
 }

@@ -83,7 +83,7 @@ type Related struct {
 	// SluiceClusterFacts has the facts of a cluster that Sluice runs; nil if they are unknown. The facts are the state that the operator
 	// last observed in Kafka and published in a ConfigMap, such as the brokers and their replica counts.
 	SluiceClusterFacts *facts.Cluster
-	// StrimziClusterFacts has the facts of a cluster that Strimzi runs; nil if there are no current facts. A rule may use these facts to
+	// StrimziClusterFacts has the facts of a cluster that Strimzi runs; nil if there are none. A rule may use these facts to
 	// refuse a change, or to add numbers to a warning, but never to conclude that a change is safe. The facts may be outdated,
 	// and Strimzi does not check again before it deletes a pool or a volume.
 	StrimziClusterFacts *facts.Cluster
@@ -121,6 +121,20 @@ const FactsMayLag = "Sluice can take a few minutes to notice a change made direc
 
 // Facts returns the cluster's facts, whether Sluice or Strimzi runs the cluster; nil if there are none.
 func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.SluiceClusterFacts, r.StrimziClusterFacts) }
+
+// DescribeAgeOfFacts returns the end of a refusal that is based on the facts, which is empty if they are current. partSince is when
+// the relevant part of the cluster became unobserved, or nil.
+func (r *Related) DescribeAgeOfFacts(partSince *time.Time) string {
+	since := cmp.Or(partSince, r.Facts().UnobservedSince)
+	if since == nil {
+		return ""
+	}
+	text := "; Sluice has not been able to confirm this since " + since.UTC().Format(time.RFC3339)
+	if r.StrimziClusterFacts != nil {
+		text += ": if it is no longer true, remove the annotation " + apiv1.AnnotationSluiceRebalance + " from the Kafka to turn off this check"
+	}
+	return text
+}
 
 // TopicOperator returns who manages a topic.
 func (r *Related) TopicOperator() effective.Operator {

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -21,37 +22,56 @@ import (
 //
 // The monitor never deletes the ConfigMap, because the cluster controller takes it over when Sluice begins to run the
 // cluster. The facts have an expiry time instead.
-func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, observedAt time.Time) error {
-	stored, err := driver.Get[corev1.ConfigMap](ctx, r.env.Live, driver.Key{Namespace: resource.Namespace, Name: facts.Name(resource.Name)})
-	if err != nil {
-		return err
+func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, h *history, cluster *health.Cluster, observedAt time.Time) (err error) {
+	stored := h.facts
+	if stored == nil || observedAt.Sub(h.factsReadAt) >= heartbeatInterval {
+		if stored, err = driver.Get[corev1.ConfigMap](ctx, r.env.Live, driver.Key{Namespace: resource.Namespace, Name: facts.Name(resource.Name)}); err != nil {
+			return err
+		}
+		h.factsReadAt = observedAt
 	}
+	// If the ConfigMap was deleted, the facts in memory restore what can no longer be observed.
+	h.facts = cmp.Or(stored, h.facts)
 	// next is the ConfigMap that should replace stored. It is nil, without an error, if there is nothing to write.
-	next, err := facts.DesiredConfigMap(resource, stored, factsOf(cluster, observedAt), observedAt)
+	next, err := facts.DesiredConfigMap(resource, h.facts, factsOf(cluster, h.facts, observedAt), observedAt)
 	switch {
 	case next == nil:
 		return err
 	case stored == nil:
-		return r.env.Writer.Create(ctx, next, client.FieldOwner(apiv1.FieldManager))
+		err = r.env.Writer.Create(ctx, next, client.FieldOwner(apiv1.FieldManager))
 	case stored.Labels[apiv1.LabelFacts] != "true":
-		return records.ErrNameTaken
+		err = records.ErrNameTaken
 	case metav1.IsControlledBy(stored, resource) && !facts.WorthWriting(next, stored):
 		return nil
+	default:
+		changed := stored.DeepCopy()
+		changed.Data, changed.OwnerReferences = next.Data, next.OwnerReferences
+		next = changed
+		err = r.env.Writer.Patch(ctx, next, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 	}
-	changed := stored.DeepCopy()
-	changed.Data, changed.OwnerReferences = next.Data, next.OwnerReferences
-	return r.env.Writer.Patch(ctx, changed, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	if err != nil {
+		h.factsReadAt = time.Time{}
+		return err
+	}
+	h.facts = next
+	return nil
 }
 
-func factsOf(cluster *health.Cluster, observedAt time.Time) *facts.Cluster {
+func factsOf(cluster *health.Cluster, last *corev1.ConfigMap, observedAt time.Time) *facts.Cluster {
 	if cluster == nil {
 		return nil
 	}
-	current := facts.Of(observed.Cluster{
+	observation := observed.Cluster{
 		At: observedAt, Registration: observed.Known(cluster.Registration),
 		// The partitions count as unknown if cluster.StaleMetadataErr holds an error, which says that the metadata may be outdated.
 		Partitions: observed.From(cluster.Partitions, cluster.StaleMetadataErr), LogDirs: cluster.LogDirs,
-	})
+	}
+	hidden, known := cluster.HiddenTopics.Get()
+	if !known {
+		hidden = []string{"*"}
+	}
+	current := facts.Of(observation)
+	current.KeepLastKnown(last, observation, hidden)
 	current.ExpiresAt = new(observedAt.Add(facts.LifetimeWithStrimzi))
 	return current
 }

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,18 +14,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// checkSingleMachineRisk checks whether the cluster depends on a single machine (Kubernetes node). published is the health
-// that was last reported.
+// checkSingleMachineRisk checks whether the cluster depends on a single machine (Kubernetes node). It lists the pods again after
+// relistInterval, or when a Kafka node has stopped or started, as it does when its pod moves.
 //
 // A pod that is being replaced has no machine for a while, which must not look as if the risk had ended. So a risk that was
 // already published is repeated unchanged until the machines of all pods are known again.
-func (r *Reconciler) checkSingleMachineRisk(
-	ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, published health.Record,
-) []health.Finding {
-	machines, err := r.readMachines(ctx, resource)
-	findings, allMachinesKnown := cluster.JudgeMachines(machines)
-	if i := slices.IndexFunc(published.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 && !allMachinesKnown {
-		p := published.Problems[i]
+func (r *Reconciler) checkSingleMachineRisk(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, h *history) []health.Finding {
+	var err error
+	nodeStates := fmt.Sprint(cluster.Registration.Brokers, cluster.VotersBehind())
+	if h.machines == nil || h.nodeStates != nodeStates || r.env.Clock.Since(h.machinesReadAt) >= relistInterval {
+		h.machines, err = r.readMachines(ctx, resource)
+		h.nodeStates, h.machinesReadAt = nodeStates, r.env.Clock.Now()
+	}
+	findings, allMachinesKnown := cluster.JudgeMachines(h.machines)
+	if i := slices.IndexFunc(h.published.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 && !allMachinesKnown {
+		p := h.published.Problems[i]
 		findings = []health.Finding{{Kind: p.Kind, Message: p.Message, Brokers: p.Brokers}}
 	}
 	if err != nil {

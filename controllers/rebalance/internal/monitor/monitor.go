@@ -10,9 +10,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -32,9 +34,16 @@ import (
 )
 
 const (
-	// A cluster is observed every baseInterval, plus intervalPerPartition for each of its partitions.
+	// A cluster is observed every baseInterval, plus intervalPerPartition for each of its partitions, but at least every
+	// maxInterval.
 	baseInterval         = 30 * time.Second
 	intervalPerPartition = time.Millisecond
+	maxInterval          = 2 * time.Minute
+	// heartbeatInterval is how old the stored time of observation may get before an unchanged record is written again. Together with
+	// maxInterval and observeTimeout, it must stay below health.MaxAge. The facts ConfigMap is read again at the same interval.
+	heartbeatInterval = 90 * time.Second
+	// relistInterval is how long a list of pods or StrimziPodSets is used.
+	relistInterval = 5 * time.Minute
 	// confirmationDelay is how long a change of health has to last before it is published. Brokers learn of a new topic or
 	// leader at different times.
 	confirmationDelay = 5 * time.Second
@@ -60,6 +69,16 @@ type history struct {
 	// changedAt is when the observed kinds of problems began to differ from the published ones. It is zero while they agree.
 	changedAt      time.Time
 	reportedEvents events.Once[driver.EventReason]
+	// isExported is true once the cluster has metrics.
+	isExported bool
+
+	// The remaining fields save requests to the API server. record and facts are the two ConfigMaps as they were last read or
+	// written. record is nil if it has to be read again.
+	record, facts *corev1.ConfigMap
+	machines      health.Machines
+	// nodeStates describes which Kafka nodes were running when machines was read.
+	nodeStates                                 string
+	factsReadAt, machinesReadAt, podSetsReadAt time.Time
 }
 
 // New returns a Reconciler.
@@ -81,39 +100,49 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 	if !r.isMonitored(resource) {
 		return ctrl.Result{}, r.forget(ctx, k, resource)
 	}
-	if !driver.ClusterOf(resource).RunByStrimzi {
+	h := r.histories.Of(resource)
+	if !driver.ClusterOf(resource).RunByStrimzi && r.env.Clock.Since(h.podSetsReadAt) >= relistInterval {
 		// The annotation sluice.dev/managed hands the cluster to Sluice, but has no effect while StrimziPodSets show that
 		// Strimzi still runs it.
 		switch podSets, err := podsets.Of(ctx, r.env.Mapper, r.env.Live, k); {
-		case err != nil:
-			return ctrl.Result{}, err
 		case len(podSets) > 0:
 			return ctrl.Result{RequeueAfter: driver.RecheckInterval}, r.forget(ctx, k, resource)
+		case err == nil:
+			h.podSetsReadAt = r.env.Clock.Now()
+		case h.podSetsReadAt.IsZero(): // otherwise the previous answer still counts
+			r.exportUntilChecked(k, h)
+			return ctrl.Result{}, err
 		}
 	}
-	return r.observeAndPublish(ctx, k, resource)
+	isWritable := h.record != nil || r.readRecord(ctx, resource, h)
+	// A cluster without an ID has not started yet. If it has a report, however, it has lost its status, and is still monitored.
+	if resource.Status.ClusterID == "" && h.published.State == "" {
+		return ctrl.Result{RequeueAfter: driver.RecheckInterval}, nil
+	}
+	r.exportUntilChecked(k, h)
+	return r.observeAndPublish(ctx, resource, h, isWritable)
 }
 
-func (r *Reconciler) observeAndPublish(ctx context.Context, k driver.Key, resource *apiv1.Kafka) (ctrl.Result, error) {
-	h := r.histories.Of(resource)
-	stored, isWritable, err := r.readRecord(ctx, resource, h)
-	if err != nil {
-		return ctrl.Result{}, err
+// exportUntilChecked gives a cluster its first metrics, so that the alerts know of it even if its first check hangs.
+func (r *Reconciler) exportUntilChecked(k driver.Key, h *history) {
+	if !h.isExported {
+		h.isExported = true
+		r.env.Metrics.HealthNotChecked(k.Namespace, k.Name, h.published.ObservedAt)
 	}
-	if h.published.State == "" {
-		h.published = stored
-	}
+}
+
+func (r *Reconciler) observeAndPublish(ctx context.Context, resource *apiv1.Kafka, h *history, isWritable bool) (ctrl.Result, error) {
 	observedAt := r.env.Clock.Now()
 	cluster, findings := r.assessHealth(ctx, resource)
 	if cluster != nil {
-		findings = append(findings, r.checkSingleMachineRisk(ctx, resource, cluster, h.published)...)
+		findings = append(findings, r.checkSingleMachineRisk(ctx, resource, cluster, h)...)
 	}
 	if ctx.Err() != nil {
 		return ctrl.Result{}, ctx.Err() // the operator is stopping, which says nothing about Kafka
 	}
 	if driver.ClusterOf(resource).RunByStrimzi {
 		// The health report does not depend on the facts, and the next observation tries again.
-		if err := r.publishFacts(ctx, resource, cluster, observedAt); err != nil {
+		if err := r.publishFacts(ctx, resource, h, cluster, observedAt); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to publish the facts for admission", "configMap", facts.Name(resource.Name))
 		}
 	}
@@ -122,28 +151,48 @@ func (r *Reconciler) observeAndPublish(ctx context.Context, k driver.Key, resour
 	if wait := h.remainingConfirmationDelay(next, r.env.Clock.Now()); wait > 0 {
 		return ctrl.Result{RequeueAfter: wait}, nil
 	}
-	r.env.Metrics.Health(k.Namespace, k.Name, next.State, findings, cluster)
 	result := ctrl.Result{RequeueAfter: baseInterval}
-	switch {
-	case cluster != nil:
-		result.RequeueAfter += time.Duration(len(cluster.Partitions)) * intervalPerPartition
-	case h.published.State == "" && !conditions.Ready(resource.Status.Conditions):
+	if cluster != nil {
+		next.ObservedAt = observedAt
+		result.RequeueAfter = min(maxInterval, baseInterval+time.Duration(len(cluster.Partitions))*intervalPerPartition)
+	}
+	r.env.Metrics.Health(resource.Namespace, resource.Name, next, findings, cluster, r.env.Clock)
+	if cluster == nil && h.published.State == "" && !conditions.Ready(resource.Status.Conditions) {
 		return result, nil // a new cluster is starting
 	}
 	if eventType, message := describeChange(h.published, next); message != "" {
 		r.env.Recorder.Eventf(resource, nil, eventType, string(driver.ReasonHealthChanged), "Observe", "%s", message)
 	}
 	h.published = next
-	if isWritable {
-		if err := r.store.Write(ctx, records.HealthConfigMap(resource), next.Data); err != nil {
-			return ctrl.Result{}, fmt.Errorf("writing the health of Kafka %s: %w", k, err)
-		}
+	// Without an observation there is no heartbeat, whose failure would show that the ConfigMap was deleted or changed.
+	if !isWritable || !r.writeRecord(ctx, resource, h) || cluster == nil {
+		h.record = nil
 	}
 	return result, nil
 }
 
+// writeRecord stores the published health if it has changed, or if a heartbeat is due. It logs a failure and returns false, and
+// the next check tries again.
+func (r *Reconciler) writeRecord(ctx context.Context, resource *apiv1.Kafka, h *history) bool {
+	var data map[string]string
+	if h.record != nil {
+		data = h.record.Data
+	}
+	stored, _ := health.ParseRecord(data)
+	withStoredTime := h.published
+	withStoredTime.ObservedAt = stored.ObservedAt
+	if h.published.ObservedAt.Sub(stored.ObservedAt).Abs() < heartbeatInterval && maps.Equal(withStoredTime.Data(data), data) {
+		return true
+	}
+	var err error
+	if h.record, err = r.store.Put(ctx, records.HealthConfigMap(resource), h.record, h.published.Data(data)); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to publish the health", "configMap", health.ConfigMapName(resource.Name))
+	}
+	return err == nil
+}
+
 func (r *Reconciler) isMonitored(resource *apiv1.Kafka) bool {
-	if resource == nil || resource.DeletionTimestamp != nil || resource.Status.ClusterID == "" {
+	if resource == nil || resource.DeletionTimestamp != nil {
 		return false
 	}
 	owner := moves.PolicyOf(resource).RebalanceOwner()
@@ -165,26 +214,35 @@ func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.K
 	return nil
 }
 
-// readRecord reads the stored health. If the ConfigMap belongs to somebody else or cannot be parsed, it records an Event and
-// returns isWritable false. The health is then still reported in metrics and Events.
-func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *history) (stored health.Record, isWritable bool, err error) {
-	record := records.HealthConfigMap(resource)
-	data, exists, err := r.store.Read(ctx, record)
+// readRecord reads the stored health into h, and reports whether the ConfigMap can be written. If the ConfigMap belongs to somebody
+// else or cannot be parsed, it records an Event. After any failure, the health is still reported in metrics and Events.
+func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *history) (isWritable bool) {
+	ref := records.HealthConfigMap(resource)
+	cm, err := r.store.Get(ctx, ref)
 	var problem string
 	switch {
 	case errors.Is(err, records.ErrNameTaken):
 		problem = "The health is not published, because " + err.Error()
 	case err != nil:
-		return stored, false, err
-	case exists:
-		if stored, err = health.ParseRecord(data); err != nil {
-			problem = fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and the health is not published: delete it to have it written again", record.Key, err)
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to read the published health", "configMap", ref.Name)
+		return false
+	case cm != nil:
+		stored, err := health.ParseRecord(cm.Data)
+		if err != nil {
+			problem = fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and the health is not published: delete it to have it written again", ref.Key, err)
+			break
+		}
+		h.record = cm
+		if h.published.State == "" {
+			h.published = stored
+		} else if h.published.ObservedAt.IsZero() { // the first reading has failed
+			h.published.ObservedAt = stored.ObservedAt
 		}
 	}
 	if h.reportedEvents.IsNew(driver.ReasonRecordUnreadable, problem) {
 		r.env.Event(resource, driver.ReasonRecordUnreadable, problem)
 	}
-	return stored, problem == "", nil
+	return problem == ""
 }
 
 // assessHealth observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
@@ -211,6 +269,9 @@ func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*
 }
 
 func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Cluster, error) {
+	if c.ID == "" {
+		return nil, errors.New("the Kafka has lost its status.clusterId, by which Sluice recognizes the brokers")
+	}
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	admin, err := r.env.Connect(ctx, c)

@@ -114,16 +114,23 @@ func (r ConfigMapRef) hasLostOwner(cm *corev1.ConfigMap) bool {
 		slices.ContainsFunc(cm.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
-// update writes the data of a ConfigMap, and restores its owner reference if that was lost.
-func (s Store) update(ctx context.Context, r ConfigMapRef, cm *corev1.ConfigMap, data map[string]string) error {
+// Put writes the data of a ConfigMap of r, and returns the ConfigMap as it is then stored. cm is the version that was last read or
+// written, and Put fails if that version is no longer current. If cm is nil, Put creates the ConfigMap r. It also restores a lost
+// owner reference.
+func (s Store) Put(ctx context.Context, r ConfigMapRef, cm *corev1.ConfigMap, data map[string]string) (*corev1.ConfigMap, error) {
+	if cm == nil {
+		cm = r.newConfigMap(r.Key)
+		cm.Data = data
+		return cm, s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
+	}
 	changed := cm.DeepCopy()
 	changed.Data = data
 	if r.hasLostOwner(cm) {
 		changed.OwnerReferences = []metav1.OwnerReference{r.owner}
 	} else if maps.Equal(data, cm.Data) {
-		return nil
+		return cm, nil
 	}
-	return s.Writer.Patch(ctx, changed, client.MergeFromWithOptions(cm, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	return changed, s.Writer.Patch(ctx, changed, client.MergeFromWithOptions(cm, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
 // SavePlan stores a proposal in one or more numbered ConfigMaps, and returns its location: their numbers and the hash of the
@@ -175,14 +182,20 @@ func (s Store) delete(ctx context.Context, r ConfigMapRef, k driver.Key) (bool, 
 	return true, client.IgnoreNotFound(s.Writer.Delete(ctx, cm, client.Preconditions{UID: &cm.UID}))
 }
 
+// Get returns the ConfigMap r, or nil if it does not exist. An error may be ErrNameTaken.
+func (s Store) Get(ctx context.Context, r ConfigMapRef) (*corev1.ConfigMap, error) {
+	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
+	if cm != nil && !r.owns(cm) {
+		return nil, fmt.Errorf("ConfigMap %s %w", r.Key, ErrNameTaken)
+	}
+	return cm, err
+}
+
 // Read returns the data of the ConfigMap r. An error may be ErrNameTaken.
 func (s Store) Read(ctx context.Context, r ConfigMapRef) (data map[string]string, exists bool, err error) {
-	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
+	cm, err := s.Get(ctx, r)
 	if cm == nil {
 		return nil, false, err
-	}
-	if !r.owns(cm) {
-		return nil, false, fmt.Errorf("ConfigMap %s %w", r.Key, ErrNameTaken)
 	}
 	return cm.Data, true, nil
 }
@@ -204,7 +217,7 @@ func (s Store) LoadPlan(ctx context.Context, r ConfigMapRef, location kafkarebal
 		if cm == nil {
 			return nil, fmt.Errorf("%w: there is no ConfigMap %s", moves.ErrPlanLost, r.partName(location.First+n))
 		}
-		if err := s.update(ctx, r, cm, cm.Data); err != nil {
+		if _, err := s.Put(ctx, r, cm, cm.Data); err != nil {
 			return nil, fmt.Errorf("giving ConfigMap %s/%s its owner: %w", cm.Namespace, cm.Name, err)
 		}
 		data = append(data, cm.BinaryData[partKey]...)
@@ -241,17 +254,14 @@ func (s Store) PrunePlans(ctx context.Context, r ConfigMapRef, current kafkareba
 // Write writes the ConfigMap r; change gets its current data. If the ConfigMap belongs to somebody else, it is not changed and
 // the error is ErrNameTaken.
 func (s Store) Write(ctx context.Context, r ConfigMapRef, change func(before map[string]string) map[string]string) error {
-	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
+	cm, err := s.Get(ctx, r)
 	if err != nil {
 		return err
 	}
-	if cm == nil {
-		cm = r.newConfigMap(r.Key)
-		cm.Data = change(nil)
-		return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
+	var before map[string]string
+	if cm != nil {
+		before = cm.Data
 	}
-	if !r.owns(cm) {
-		return fmt.Errorf("ConfigMap %s %w", r.Key, ErrNameTaken)
-	}
-	return s.update(ctx, r, cm, change(cm.Data))
+	_, err = s.Put(ctx, r, cm, change(before))
+	return err
 }
