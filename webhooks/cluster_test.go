@@ -225,7 +225,7 @@ func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestValidationIgnoresTheObservedStateOfAStrimziClusterIfItIsStale(t *testing.T) {
+func TestValidationUsesTheFactsOfAStrimziClusterOnlyWhileSluiceMovesItsReplicas(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		annotation string

@@ -69,6 +69,20 @@ func TestBrokerStateConfigMapIsRewrittenOnlyForRelevantChanges(t *testing.T) {
 	}
 }
 
+func TestFactsKeepTheLastKnownReplicasOfAnOfflineVolume(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.spread(3)
+	e.turns(1)
+	before, _ := e.facts().Broker(1)
+	e.kafka.OfflineLogDirs = map[int32][]string{1: {"/var/lib/kafka/data-0/kafka-log1"}}
+	e.turns(3)
+	after, _ := e.facts().Broker(1)
+	if len(after.UnobservedVolumes) != 1 || after.UnobservedVolumes[0].Replicas != before.Volumes[0].Replicas || before.Volumes[0].Replicas == 0 {
+		t.Errorf("%+v became %+v", before, after)
+	}
+}
+
 func TestScaleDownWaitsWhenKafkaIsUnreachable(t *testing.T) {
 	t.Parallel()
 	e := blockedScaleDown(t)

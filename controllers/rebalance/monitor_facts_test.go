@@ -3,6 +3,8 @@ package rebalance
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,8 +72,8 @@ func TestPublishedDiskUsageStaysValidWithFewWritesWhenTheClusterIsIdle(t *testin
 			t.Fatalf("at %s, the facts expire at %s", m.clock.Now(), m.facts().ExpiresAt)
 		}
 	}
-	if len(m.writes) > 1+12 {
-		t.Errorf("want the health once and the facts every ten minutes, got %q", m.writes)
+	if ofFacts := slices.DeleteFunc(m.writes, func(w string) bool { return strings.HasSuffix(w, healthConfigMap) }); len(ofFacts) > 12 {
+		t.Errorf("want the facts every ten minutes, got %q", ofFacts)
 	}
 }
 

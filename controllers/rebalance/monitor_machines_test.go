@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -34,20 +36,33 @@ func machineRisk(r health.Record) string {
 func TestReplicasSharingAKubernetesNodeAreReportedAsARisk(t *testing.T) {
 	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
 		e.schedule("node-a", "node-a", "node-b")
-		if risk := machineRisk(e.monitored().want(health.Healthy)); !strings.Contains(risk, "machine node-a") || !strings.Contains(risk, "30 partitions") {
+		first := e.monitored().want(health.Healthy)
+		if risk := machineRisk(first); !strings.Contains(risk, "machine node-a") || !strings.Contains(risk, "30 partitions") {
 			t.Errorf("%s: the risk is %q", name, risk)
 		}
 		// The operator restarts while a pod waits for a machine.
-		e.writes = nil
 		e.schedule("node-a", "")
 		m := e.monitored()
-		if risk := machineRisk(m.want(health.Healthy)); risk == "" || slices.Contains(e.writes, "patch ConfigMap "+healthConfigMap) {
-			t.Errorf("%s: while a pod is pending, the risk is %q, after the writes %q", name, risk, e.writes)
+		if pending := m.want(health.Healthy); !reflect.DeepEqual(pending.Problems, first.Problems) {
+			t.Errorf("%s: while a pod is pending, the problems are %+v", name, pending.Problems)
 		}
 		e.schedule("node-a", "node-c")
-		if risk := machineRisk(m.want(health.Healthy)); risk != "" || !slices.Contains(e.writes, "patch ConfigMap "+healthConfigMap) {
-			t.Errorf("%s: after the move, the risk is %q, after the writes %q", name, risk, e.writes)
+		if risk := machineRisk(m.run(5 * time.Minute)); risk != "" {
+			t.Errorf("%s: after the move, the risk is %q", name, risk)
 		}
+	}
+}
+
+func TestPodsAreListedAgainAsSoonAsABrokerHasRestarted(t *testing.T) {
+	m := newStrimziEnv(t).monitored()
+	m.schedule("node-a", "node-b", "node-c")
+	m.run(0)
+	m.kafka.Kill(1)
+	m.run(time.Minute)
+	m.schedule("node-a", "node-a")
+	m.kafka.Start(1)
+	if record := m.run(time.Minute); machineRisk(record) == "" {
+		t.Errorf("%+v", record)
 	}
 }
 

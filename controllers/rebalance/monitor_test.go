@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -48,7 +49,7 @@ func (m *monitored) Eventf(_, _ runtime.Object, eventType, reason, _, _ string, 
 func (m *monitored) run(d time.Duration) (record health.Record) {
 	m.t.Helper()
 	for end := m.clock.Now().Add(d); !m.clock.Now().After(end); {
-		result, err := m.monitor.Reconcile(m.t.Context(), kafkaKey)
+		result, err := m.monitor.Reconcile(logr.NewContext(m.t.Context(), logr.Discard()), kafkaKey)
 		if m.must(err); result.RequeueAfter == 0 {
 			break
 		}
@@ -78,8 +79,12 @@ func TestOperatorRestartDoesNotRewriteAnUnchangedHealthReport(t *testing.T) {
 	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
 		e.kafka.Create("scratch", [][]int32{{2}}, 1000)
 		e.kafka.Write("orders", 0, 1_000_000)
-		e.monitored().want(health.Healthy)
-		e.monitored().want(health.Healthy)
+		// Both checks come before the first heartbeat.
+		for range 2 {
+			if record := e.monitored().run(5 * time.Second); record.State != health.Healthy {
+				t.Errorf("%s: %+v", name, record)
+			}
+		}
 		ofHealth := slices.DeleteFunc(slices.Clone(e.writes), func(w string) bool { return w == "create ConfigMap "+factsConfigMap && name != "own" })
 		if len(ofHealth) != 1 || e.kafka.Writes() > 0 {
 			t.Errorf("%s: writes %q, and %d to Kafka", name, e.writes, e.kafka.Writes())
@@ -111,7 +116,8 @@ func TestOfflinePartitionIsReportedOnceAndKeepsItsStartTimeAcrossOperatorRestart
 	if p := first.Problems[0]; p.Kind != health.OfflinePartitions || !strings.Contains(p.Message, "scratch-0") || m.series()["sluice_health_partitions OfflinePartitions"] != 1 {
 		t.Errorf("%+v, %v", first, m.series())
 	}
-	if later := m.env.monitored().want(health.Unavailable); !reflect.DeepEqual(first, later) {
+	later := m.env.monitored().want(health.Unavailable)
+	if first.ObservedAt = later.ObservedAt; !reflect.DeepEqual(first, later) {
 		t.Errorf("after a restart, %+v became %+v", first, later)
 	}
 }

@@ -52,3 +52,11 @@ func TestOutageRecordedByAnEarlierSluiceVersionIsNotReportedAgain(t *testing.T) 
 		t.Errorf("the cluster is unavailable since %s, want %s", got, want)
 	}
 }
+
+func TestHealthReportOfAnEarlierSluiceVersionGetsATimeOfObservation(t *testing.T) {
+	m := newEnv(t).monitored()
+	m.restoreConfigMapsOf(stored.Fourth, "health.jsonl")
+	if record := m.want(health.Healthy, "Normal HealthChanged"); m.clock.Since(record.ObservedAt) > health.MaxAge {
+		t.Errorf("the report is %+v", record)
+	}
+}

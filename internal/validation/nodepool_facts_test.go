@@ -205,3 +205,18 @@ func TestMessagesSuggestScalingANodePoolToZeroOnlyIfItHasNoControllers(t *testin
 		}
 	}
 }
+
+func TestPoolOfControllersCannotBeDeletedAfterTheKafkaHasLostItsStatus(t *testing.T) {
+	t.Parallel()
+	controllers := pool("a", 3, roles(apiv1.RoleController), nodeIDs(10, 11, 12))
+	r := validation.ValidateDeletion(controllers, relatedWith(kafka(sluiceMovesReplicas), observe(1, 0)))
+	wantFindings(t, r, "refuse pool-deletion-controllers metadata.name")
+}
+
+func TestVolumeThatWasEmptyBeforeItWentOfflineIsNotKnownToBeEmpty(t *testing.T) {
+	t.Parallel()
+	published := &facts.Cluster{Brokers: []facts.Broker{{Volumes: []facts.Volume{{ID: 0}}, UnobservedVolumes: []facts.Volume{{ID: 1}}}}}
+	old := pool("a", 1, jbod("0:1Gi", "1:1Gi"), nodeIDs(0))
+	r := validation.Validate(pool("a", 1, jbod("0:1Gi")), old, relatedWith(kafka(running, bySluice), published), rule.Options{})
+	wantFindings(t, r, "warn pool-volume-holds-replicas spec.storage.volumes")
+}

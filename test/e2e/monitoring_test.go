@@ -260,9 +260,12 @@ func (m *monitoring) kafkaDown() {
 	m.isInactive("SluiceClusterUnreachable")
 	m.isInactive("SluiceTopicsNotApplied")
 	m.isInactive("SluiceHealthUnknown")
+	m.isInactive("SluiceHealthReportOutdated")
 	m.must(m.nodes.Hold(m.t.Context(), client.ObjectKey{Namespace: namespace, Name: podOf("mixed", 1)}))
 	m.fires("SluiceClusterUnreachable", ofCluster)
 	m.fires("SluiceHealthUnknown", ofCluster)
+	m.fires("SluiceHealthReportOutdated", ofCluster)
+	m.keepFiringUntil("SluiceHealthReportOutdated", "SluicePartitionsOffline", "SluicePartitionsUnderMinISR")
 	m.fires("SluiceTopicsNotApplied", `cluster="kafka/my-cluster"`)
 }
 
@@ -274,6 +277,8 @@ func (m *monitoring) leaderGone() {
 	m.operator.Kill()
 	m.fires("SluiceWebhookUnreachable", `name="kafkatopics.sluice.dev"`, kafkaTopicOf("late", 1))
 	m.fires("SluiceNoLeader", "")
+	m.keepFiringUntil("SluiceNoLeader", "SluicePartitionsOffline", "SluicePartitionsUnderMinISR", "SluiceClusterUnreachable",
+		"SluiceClusterDataAtRisk", "SluiceClusterCertificateExpiring")
 
 	m.must(m.client.Delete(m.t.Context(), lease))
 	m.isInactive("SluiceNoLeader")
@@ -336,6 +341,16 @@ func (m *monitoring) fires(alert, labels string, requests ...client.Object) {
 			}
 		}
 	})
+}
+
+// keepFiringUntil checks that some alerts were still firing when the successor said that Sluice had lost sight of their problems.
+func (m *monitoring) keepFiringUntil(successor string, alerts ...string) {
+	for _, alert := range alerts {
+		m.step(alert+" keeps firing until "+successor, func(m *monitoring) {
+			m.await(time.Minute, m.hasData(fmt.Sprintf(
+				`last_over_time((ALERTS{alertname=%q, alertstate="firing"} and on () ALERTS{alertname=%q, alertstate="firing"})[1m:1s])`, alert, successor)))
+		})
+	}
 }
 
 // whileRequesting sends a dry run of each object to admission before each check.

@@ -160,15 +160,29 @@ type reading struct {
 	reconciliations int
 	// writes counts the writes to Kubernetes by method. It excludes the Lease, which is the only object that is updated with PUT.
 	writes int
+	// healthBefore and healthAfter are the times of observation in the health report, before and after the operator's counts were read.
+	healthBefore, healthAfter time.Time
+}
+
+// publishedHealth returns the health report, which is empty if there is none.
+func (c *cluster) publishedHealth() health.Record {
+	c.t.Helper()
+	cm := &corev1.ConfigMap{}
+	if err := c.client.Get(c.t.Context(), client.ObjectKey{Namespace: namespace, Name: health.ConfigMapName(name)}, cm); client.IgnoreNotFound(err) != nil {
+		c.t.Fatal(err)
+	}
+	record, _ := health.ParseRecord(cm.Data)
+	return record
 }
 
 func (c *cluster) read() reading {
 	c.t.Helper()
+	healthBefore := c.publishedHealth().ObservedAt
 	m, err := c.operator.Metrics(c.t.Context())
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	r := reading{calls: map[string]int{}, cordons: map[string]int{}}
+	r := reading{calls: map[string]int{}, cordons: map[string]int{}, healthBefore: healthBefore, healthAfter: c.publishedHealth().ObservedAt}
 	for family, into := range map[string]struct {
 		label  string
 		counts map[string]int
@@ -204,6 +218,10 @@ func (r reading) changedKafka() bool {
 // since is what was counted after an earlier reading.
 func (r reading) since(before reading) reading {
 	d := reading{calls: map[string]int{}, cordons: map[string]int{}, reconciliations: r.reconciliations - before.reconciliations, writes: r.writes - before.writes}
+	// The operator renews the time in the health report at most every 90 seconds. These writes do not count.
+	if !before.healthBefore.IsZero() {
+		d.writes = max(0, d.writes-int(r.healthAfter.Sub(before.healthBefore)/(90*time.Second)))
+	}
 	for into, from := range map[*map[string]int][2]map[string]int{
 		&d.calls: {r.calls, before.calls}, &d.cordons: {r.cordons, before.cordons},
 	} {
@@ -259,6 +277,10 @@ func (c *cluster) versions() map[string]string {
 		for _, o := range list.Items {
 			all[kind.Kind+" "+o.Name] = o.ResourceVersion
 		}
+	}
+	// The health report is written regularly for its time of observation, so the rest of its content stands for its version.
+	if record := c.publishedHealth(); record.State != "" {
+		all["ConfigMap "+health.ConfigMapName(name)] = fmt.Sprint(record.State, record.Since, record.Problems)
 	}
 	return all
 }

@@ -46,7 +46,7 @@ var healthy = map[string]string{
 	"podset":  `{apiVersion: core.strimzi.io/v1, kind: StrimziPodSet, metadata: {name: shop-brokers, labels: {strimzi.io/kind: Kafka}}}`,
 	"pool":    `{kind: KafkaNodePool, metadata: {name: brokers}, spec: {replicas: 4, roles: [broker]}, status: {nodeIds: [0, 1, 2, 3], roles: [broker]}}`,
 	"topic":   `{kind: KafkaTopic, metadata: {name: orders}, status: {conditions: [{type: Ready, status: "True"}]}}`,
-	"health":  `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-health}, data: {state: Healthy, since: "2025-12-29T12:00:00Z", problems: "[]"}}`,
+	"health":  `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-health}, data: {state: Healthy, since: "2025-12-29T12:00:00Z", observedAt: "2026-01-01T11:59:20Z", problems: "[]"}}`,
 	"scaling": `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-rebalance}, data: {state: Idle, since: "2026-01-01T11:48:00Z"}}`,
 }
 

@@ -102,20 +102,37 @@ func TestClusterHealthIsUnknownWithoutACurrentReportFromTheOperator(t *testing.T
 		return `{spec: {template: {spec: {containers: [{args: [operator, ` + args + `]}]}}}}`
 	}
 	for name, changed := range map[string]changes{
-		"no report":            {"health": ""},
-		"an unreadable report": {"health": `{data: {problems: "{"}}`},
-		"an earlier Kafka's":   {"health": `{metadata: {ownerReferences: [{kind: Kafka, name: shop, uid: earlier, controller: true}]}}`},
-		"an expired lease":     {"lease": expiredLease},
-		"a released lease":     {"lease": `{spec: {holderIdentity: ""}}`},
-		"no lease":             {"lease": ""},
-		"no operator":          {"deployment": ""},
-		"a rollback":           {"deployment": `{metadata: {annotations: null}}`},
-		"no such controller":   {"deployment": withArgs("--controllers=cluster")},
-		"another namespace":    {"deployment": withArgs("--controllers=rebalance, --watch-namespaces=other")},
-		"no annotation":        {"kafka": `{metadata: {annotations: null}}`},
+		"no report":                {"health": ""},
+		"an unreadable report":     {"health": `{data: {problems: "{"}}`},
+		"an old report":            {"health": `{data: {observedAt: "2026-01-01T11:54:59Z"}}`},
+		"a report from the future": {"health": `{data: {observedAt: "2027-01-01T00:00:00Z"}}`},
+		"an earlier Kafka's":       {"health": `{metadata: {ownerReferences: [{kind: Kafka, name: shop, uid: earlier, controller: true}]}}`},
+		"an expired lease":         {"lease": expiredLease},
+		"a released lease":         {"lease": `{spec: {holderIdentity: ""}}`},
+		"no lease":                 {"lease": ""},
+		"no operator":              {"deployment": ""},
+		"a rollback":               {"deployment": `{metadata: {annotations: null}}`},
+		"no such controller":       {"deployment": withArgs("--controllers=cluster")},
+		"another namespace":        {"deployment": withArgs("--controllers=rebalance, --watch-namespaces=other")},
+		"no annotation":            {"kafka": `{metadata: {annotations: null}}`},
 	} {
 		if h := newKubernetes(t, changed).report(t).Clusters[0].Health; h.State != health.Unknown || h.Message == "" {
 			t.Errorf("%s: %+v", name, h)
+		}
+	}
+}
+
+func TestHealthSaysWhenTheClusterWasLastObserved(t *testing.T) {
+	for data, want := range map[string]string{
+		`observedAt: "2026-01-01T11:55:00Z"`: "Healthy for 3d, last observed 5m ago",
+		`observedAt: "2026-01-01T11:00:00Z"`: "too old. The last report was Healthy, last observed 60m ago",
+		`observedAt: null`:                   "Healthy for 3d, but the report's age is not known",
+		`observedAt: "2026-01-01T11:00:00Z", state: Unknown, problems: '[{"kind": "NotObserved", "message": "the cause"}]'`: "last observed 60m ago Problem the cause",
+	} {
+		r := newKubernetes(t, changes{"health": "{data: {" + data + "}}"}).report(t)
+		expectText(t, r, want)
+		if r.Clusters[0].Health.ObservedAt.IsZero() != strings.Contains(data, "null") {
+			t.Errorf("with %s: %+v", data, r.Clusters[0].Health)
 		}
 	}
 }

@@ -42,7 +42,9 @@ var deletionControllers = rule.Rule[input]{
 
 func checkDeletionControllers(in input) []rule.Finding {
 	replicas, _ := nodepool.DesiredReplicas(in.pool)
-	if in.related.Kafka.Status.ClusterID == "" || !nodepool.HasControllers(in.pool) || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
+	// The facts show that a cluster has started even if its Kafka has lost its status.
+	hasStarted := in.related.Kafka.Status.ClusterID != "" || in.related.Facts() != nil
+	if !hasStarted || !nodepool.HasControllers(in.pool) || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
 		return nil
 	}
 	if controllersInStatus(in.pool) == 0 && in.anotherPoolHasControllers() {
