@@ -32,6 +32,8 @@ type watched struct {
 	*monitored
 	// isStuck keeps the monitor from running, while its metrics are still scraped.
 	isStuck bool
+	// extraPause delays each check.
+	extraPause time.Duration
 }
 
 func newWatched(t *testing.T, start time.Time) *watched {
@@ -145,6 +147,7 @@ func (w *watched) wantGuarantee(d time.Duration, brokeAt time.Time) {
 			w.kafka.Step(30 * time.Second)
 		} else {
 			w.run(0)
+			w.kafka.Step(w.extraPause)
 		}
 		age := w.clock.Since(brokeAt)
 		if refusals := w.refusals(); refusals[volumeRule] == "" || refusals[scaleDownRule] == "" {
@@ -198,7 +201,10 @@ func TestLosingSightOfAClusterLeavesNoOldHealthyReportAndLiftsNoRefusal(t *testi
 		},
 		"no broker lists its disks": func(w *watched) { w.failOnly(kafka.ErrTimeout, "Replicas") },
 		"no controller answers":     func(w *watched) { w.failOnly(kafka.ErrTimeout, "Quorum", "Partitions") },
-		"the metadata is stale":     func(w *watched) { w.kafka.Stick(0, true) },
+		"the metadata is stale": func(w *watched) {
+			w.kafka.Stick(0, true)
+			w.extraPause = 2 * time.Minute // each check of stale metadata waits on the real clock
+		},
 		"ACLs hide the topics": func(w *watched) {
 			w.kafka.Hide("orders", true)
 			w.kafka.Hide("scratch", true)

@@ -58,6 +58,8 @@ func merge(into, change map[string]any) {
 		inner, isMap := value.(map[string]any)
 		if before, wasMap := into[key].(map[string]any); isMap && wasMap {
 			merge(before, inner)
+		} else if value == nil {
+			delete(into, key)
 		} else {
 			into[key] = value
 		}
