@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/openapi"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -39,10 +40,18 @@ type Controller struct {
 
 	// mu is held while a KafkaTopic moves from one loop to another, and while loops are added or removed.
 	mu sync.Mutex
-	// loops are sorted by the IDs of their clusters.
-	loops []*loop
+	// loopsByID has the loops of each cluster, oldest first. All but the last are closing.
+	loopsByID map[string][]*loop
+	// loopsByNamespace has the loops that serve each namespace. No other loop can have a KafkaTopic of that namespace.
+	loopsByNamespace map[string][]*loop
+	// loopsCreated counts all loops so far, including the loops that have ended.
+	loopsCreated int
 	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
 	unassigned map[key]*apiv1.KafkaTopic
+	// unassignedByKafka has the keys of unassigned, grouped by kafkaOf.
+	unassignedByKafka map[key]sets.Set[key]
+	// protectors has the keys of the protected KafkaTopics, if there are external clusters.
+	protectors sets.Set[key]
 	// missingKafkaHandler handles the unassigned KafkaTopics whose Kafka resource does not exist, so that their deletion does not
 	// hang.
 	missingKafkaHandler *missingKafkaHandler
@@ -114,7 +123,8 @@ func newController(
 		return nil, err
 	}
 	controller := &Controller{
-		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
+		opts: opts, recorder: recorder, loopsByID: map[string][]*loop{}, loopsByNamespace: map[string][]*loop{},
+		unassigned: map[key]*apiv1.KafkaTopic{}, unassignedByKafka: map[key]sets.Set[key]{}, protectors: sets.Set[key]{},
 		connections: &connection.Pool{
 			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
 			// RunsClusters is set if this operator also deploys Kafka clusters, and so has client certificates for their

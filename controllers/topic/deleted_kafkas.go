@@ -133,7 +133,7 @@ func (d *missingKafkaHandler) groupByKafka(keys []key) map[key][]*apiv1.KafkaTop
 			d.queue.Forget(k)
 			continue
 		}
-		kafka := key{Namespace: t.Namespace, Name: t.Labels[apiv1.LabelCluster]}
+		kafka := kafkaOf(t)
 		byKafka[kafka] = append(byKafka[kafka], t)
 	}
 	return byKafka

@@ -74,7 +74,7 @@ func (e *env) start(opts Options) {
 	if err != nil {
 		e.T.Fatal(err)
 	}
-	e.c, e.loop, e.other = c, c.loops[0], c.loops[1]
+	e.c, e.loop, e.other = c, c.allLoops()[0], c.allLoops()[1]
 	e.useClients()
 	e.other.connection.Use(connection.Clients{Admin: e.westKafka})
 	c.reconcileConfig.Schema.Read(e.ctx)

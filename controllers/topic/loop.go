@@ -38,6 +38,8 @@ type loop struct {
 	// engineRunner carries out changes of replication factors in the background.
 	engineRunner *engineRunner
 
+	// firstResyncDelay is how long after the loop's start the first resync begins.
+	firstResyncDelay time.Duration
 	// firstAttemptDone is closed after the first attempt to connect to Kafka, whether or not the attempt succeeded.
 	firstAttemptDone chan struct{}
 	// predecessor is the previous loop for the same cluster. This loop waits for it to end, and then clears the field.
@@ -59,6 +61,7 @@ func newLoop(c *Controller, cluster connection.Cluster, blocker *connection.Bloc
 		controller:       c,
 		cluster:          cluster,
 		index:            index.New(),
+		firstResyncDelay: firstResyncDelay(c.loopsCreated, c.opts.ResyncInterval),
 		firstAttemptDone: make(chan struct{}),
 		closingSignal:    make(chan struct{}),
 		stopSignal:       make(chan struct{}),

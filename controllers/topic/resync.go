@@ -2,6 +2,7 @@ package topic
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -10,10 +11,10 @@ import (
 
 // resync queues every KafkaTopic of the loop's Kafka cluster once per ResyncInterval, to correct drift. The load is spread
 // evenly: with 300 topics, batches of 100 and an interval of 3 minutes, 100 topics are queued every minute. The first round
-// begins only after one interval, because the topics that exist at startup were queued when the watch delivered them.
+// begins only after firstResyncDelay, because the topics that exist at startup were queued when the watch delivered them.
 func (l *loop) resync(ctx context.Context) {
 	interval, size := l.controller.opts.ResyncInterval, l.controller.opts.MaxBatchSize
-	if l.sleep(ctx, interval) != nil {
+	if l.sleep(ctx, l.firstResyncDelay) != nil {
 		return
 	}
 	for {
@@ -28,6 +29,12 @@ func (l *loop) resync(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// firstResyncDelay returns the delay of at most one interval for a loop that follows n earlier loops. A new leader starts all
+// loops at once. Multiples of the golden ratio spread their resyncs evenly over the interval, however many loops there are.
+func firstResyncDelay(n int, interval time.Duration) time.Duration {
+	return interval - time.Duration(math.Mod(float64(n)*math.Phi, 1)*float64(interval))
 }
 
 // resyncAll queues all KafkaTopics of the cluster immediately, beginning with the deleted and the edited KafkaTopics. A

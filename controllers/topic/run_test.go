@@ -45,6 +45,34 @@ func TestResyncQueuesTopicsInEvenlySpacedBatches(t *testing.T) {
 	}
 }
 
+func TestResyncsOfManyClustersAreSpreadOverTheInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const clusters, steps = 40, 4
+		e := newEnv(t)
+		var loops []*loop
+		for i := range clusters {
+			k := key{Namespace: "ns", Name: fmt.Sprint("kafka-", i)}
+			l := e.c.manageCluster(connection.Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &k}, nil)
+			l.index.Put(aTopic("orders"), false)
+			loops = append(loops, l)
+			go l.resync(e.ctx)
+		}
+		for range steps {
+			synctest.Wait()
+			e.clock.Step(e.c.opts.ResyncInterval / steps)
+			synctest.Wait()
+			waiting := len(loops)
+			loops = slices.DeleteFunc(loops, func(l *loop) bool { return l.queue.Len() > 0 })
+			if began := waiting - len(loops); began > clusters/steps+2 {
+				t.Errorf("%d of %d resyncs began in a quarter of the interval", began, clusters)
+			}
+		}
+		if len(loops) > 0 {
+			t.Errorf("%d clusters had no resync within the interval", len(loops))
+		}
+	})
+}
+
 func TestControllerRunsUntilItIsStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnv(t)

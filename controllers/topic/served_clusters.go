@@ -1,13 +1,13 @@
 package topic
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -30,7 +30,7 @@ func (c *Controller) startLoops(ctx context.Context, loops *sync.WaitGroup) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.loopGroup = &loopGroup{ctx: ctx, goroutines: loops}
-	for _, l := range c.loops {
+	for _, l := range c.allLoopsLocked() {
 		c.startLoopIfLeader(l)
 	}
 }
@@ -57,8 +57,8 @@ func (c *Controller) activeLoop(id string) *loop {
 }
 
 func (c *Controller) activeLoopLocked(id string) *loop {
-	for _, l := range c.loops {
-		if l.id() == id && !l.closing {
+	for _, l := range c.loopsByID[id] {
+		if !l.closing {
 			return l
 		}
 	}
@@ -75,40 +75,76 @@ func (c *Controller) manageCluster(cluster connection.Cluster, blocker *connecti
 		return l
 	}
 	l := newLoop(c, cluster, blocker)
-	for _, other := range c.loops {
-		if other.id() == l.id() {
-			// The old loop must end first, because both loops would write to the same resources.
-			l.predecessor = other
-			other.stop()
-		}
+	c.loopsCreated++
+	for _, other := range c.loopsByID[l.id()] {
+		// The old loop must end first, because both loops would write to the same resources.
+		l.predecessor = other
+		other.stop()
 	}
-	c.loops = append(c.loops, l)
-	slices.SortStableFunc(c.loops, func(a, b *loop) int { return cmp.Compare(a.id(), b.id()) })
-	// Give the new loop the KafkaTopics of its cluster, which have had no loop so far.
-	for _, k := range slices.SortedFunc(maps.Keys(c.unassigned), index.CompareKeys) {
-		switch t := c.unassigned[k]; {
-		case c.loopOf(t) == l:
-			delete(c.unassigned, k)
+	c.loopsByID[l.id()] = append(c.loopsByID[l.id()], l)
+	for namespace := range sets.New(cluster.Namespaces...) {
+		c.loopsByNamespace[namespace] = append(c.loopsByNamespace[namespace], l)
+	}
+	c.assignTopics(l)
+	c.shareExistingProtections(l)
+	c.startLoopIfLeader(l)
+	return l
+}
+
+// assignTopics gives a new loop the KafkaTopics of its cluster, which have had no loop so far. The loops of external clusters
+// are created before any KafkaTopic is known. The caller holds c.mu.
+func (c *Controller) assignTopics(l *loop) {
+	kafka := key{Namespace: l.cluster.Namespaces[0], Name: l.cluster.Name}
+	for _, k := range slices.SortedFunc(maps.Keys(c.unassignedByKafka[kafka]), index.CompareKeys) {
+		if t := c.unassigned[k]; c.loopOf(t) == l {
+			c.removeUnassigned(k)
 			c.missingKafkaHandler.forget(k)
 			c.removeFromOtherLoops(l, k)
 			// Queue the KafkaTopic like one from the informer's initial list: with a low priority, unless it has an
 			// unreconciled change.
 			const asIfInInitialList = true
 			l.reconciler.Observe(t, asIfInInitialList)
-		case l.predecessor != nil && l.predecessor.index.Has(k):
+		}
+	}
+	if l.predecessor == nil {
+		return
+	}
+	for _, k := range l.predecessor.index.Keys() {
+		if t, found := c.unassigned[k]; found {
 			// Release queues the removal of Sluice's finalizer. The old loop may end before it has removed the finalizer.
 			l.reconciler.Release(t)
 		}
 	}
-	c.shareExistingProtections(l)
-	c.startLoopIfLeader(l)
-	return l
+}
+
+// kafkaOf returns the Kafka that the label strimzi.io/cluster of a KafkaTopic names.
+func kafkaOf(t *apiv1.KafkaTopic) key {
+	return key{Namespace: t.Namespace, Name: t.Labels[apiv1.LabelCluster]}
+}
+
+func (c *Controller) putUnassigned(t *apiv1.KafkaTopic) {
+	k, kafka := client.ObjectKeyFromObject(t), kafkaOf(t)
+	c.removeUnassigned(k) // the label may have changed
+	if c.unassignedByKafka[kafka] == nil {
+		c.unassignedByKafka[kafka] = sets.Set[key]{}
+	}
+	c.unassigned[k] = t
+	c.unassignedByKafka[kafka].Insert(k)
+}
+
+func (c *Controller) removeUnassigned(k key) {
+	if t, found := c.unassigned[k]; found {
+		delete(c.unassigned, k)
+		if kafka := kafkaOf(t); c.unassignedByKafka[kafka].Delete(k).Len() == 0 {
+			delete(c.unassignedByKafka, kafka)
+		}
+	}
 }
 
 // removeFromOtherLoops removes a KafkaTopic from all loops except targetLoop, to which it belongs. Another loop may still have
 // the KafkaTopic queued for the removal of its finalizer, but targetLoop needs the finalizer to stay.
 func (c *Controller) removeFromOtherLoops(targetLoop *loop, k key) {
-	for _, l := range c.loops {
+	for _, l := range c.loopsByNamespace[k.Namespace] {
 		if l != targetLoop {
 			l.reconciler.Forget(k)
 		}
@@ -128,7 +164,7 @@ func (c *Controller) stopManagingCluster(id string, dropFinalizers bool) (found 
 	l.markClosing()
 	for _, t := range l.index.Topics() {
 		k := client.ObjectKeyFromObject(t)
-		c.unassigned[k] = t
+		c.putUnassigned(t)
 		if dropFinalizers {
 			l.reconciler.Release(t) // queues the removal of the finalizer
 		} else {
@@ -161,17 +197,31 @@ func (c *Controller) onLoopEnded(l *loop) {
 
 // removeLoop removes a loop. It also removes the cluster's metrics, unless the cluster has another loop. The caller holds c.mu.
 func (c *Controller) removeLoop(l *loop) {
-	c.loops = slices.DeleteFunc(c.loops, func(other *loop) bool { return other == l })
-	if !slices.ContainsFunc(c.loops, func(other *loop) bool { return other.id() == l.id() }) {
+	removeFrom := func(groups map[string][]*loop, name string) {
+		if groups[name] = slices.DeleteFunc(groups[name], func(other *loop) bool { return other == l }); len(groups[name]) == 0 {
+			delete(groups, name)
+		}
+	}
+	for _, namespace := range l.cluster.Namespaces {
+		removeFrom(c.loopsByNamespace, namespace)
+	}
+	if removeFrom(c.loopsByID, l.id()); c.loopsByID[l.id()] == nil {
 		c.opts.Metrics.Forget(l.id())
 	}
 }
 
-// allLoops returns a copy of the list of loops, including the loops that are shutting down.
+// allLoops returns the loops in the order of their IDs, including the loops that are shutting down.
 func (c *Controller) allLoops() []*loop {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.loops)
+	return c.allLoopsLocked()
+}
+
+func (c *Controller) allLoopsLocked() (loops []*loop) {
+	for _, id := range slices.Sorted(maps.Keys(c.loopsByID)) {
+		loops = append(loops, c.loopsByID[id]...)
+	}
+	return loops
 }
 
 // recordClusterChange handles a KafkaTopic whose label strimzi.io/cluster now names another Kafka cluster. Its topic stays in

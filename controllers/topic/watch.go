@@ -43,8 +43,8 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, targetLoop, removingFinalizer := client.ObjectKeyFromObject(t), c.loopOf(t), false
-	for _, l := range c.loops {
-		c.shareProtection(t, l, targetLoop)
+	c.updateProtection(t, targetLoop)
+	for _, l := range c.loopsByNamespace[k.Namespace] {
 		switch {
 		case l == targetLoop || !l.index.Has(k):
 		case targetLoop == nil:
@@ -58,7 +58,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 		}
 	}
 	if targetLoop == nil {
-		c.unassigned[k] = t
+		c.putUnassigned(t)
 		// The KafkaTopic's Kafka may not exist. The handler then reports that in the status, or lets a deletion finish. It
 		// leaves the KafkaTopic alone while a loop is still removing the finalizer.
 		inNoLoop := !removingFinalizer
@@ -66,7 +66,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 		return
 	}
 	c.missingKafkaHandler.forget(k)
-	delete(c.unassigned, k)
+	c.removeUnassigned(k)
 	if !targetLoop.index.Has(k) && hasKafkaNotFoundCondition(t) {
 		// SetMoved tells the loop not to take the status as proof that the KafkaTopic manages a topic in this cluster. The
 		// KafkaTopic has moved here from a Kafka that did not exist, so any topic in its status may be in another cluster, which
@@ -89,10 +89,10 @@ func (c *Controller) onTopicDeleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, targetLoop := client.ObjectKeyFromObject(t), c.loopOf(t)
-	delete(c.unassigned, k)
+	c.removeUnassigned(k)
 	c.missingKafkaHandler.forget(k)
-	for _, l := range c.loops {
-		l.reconciler.ForgetProtector(k)
+	c.forgetProtection(k)
+	for _, l := range c.loopsByNamespace[k.Namespace] {
 		if l == targetLoop && !c.opts.UseFinalizers {
 			l.reconciler.Delete(t, unconfirmed)
 		} else {
@@ -107,8 +107,9 @@ func (c *Controller) loopOf(t *apiv1.KafkaTopic) *loop {
 	if !c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		return nil
 	}
-	for _, l := range c.loops {
-		if !l.closing && l.cluster.Serves(t.Namespace, t.Labels[apiv1.LabelCluster]) {
+	label := t.Labels[apiv1.LabelCluster]
+	for _, l := range c.loopsByNamespace[t.Namespace] {
+		if !l.closing && l.cluster.Serves(t.Namespace, label) {
 			return l
 		}
 	}

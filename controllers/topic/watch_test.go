@@ -105,7 +105,7 @@ func TestKafkaTopicsWithAnUnobservedGenerationAreReconciledFirstAtStartup(t *tes
 	for _, kt := range []*apiv1.KafkaTopic{e.Get("t0"), e.Get("t1"), behind} {
 		c.topicEventHandler().OnAdd(kt, true)
 	}
-	b, err := c.loops[0].queue.Next(context.WithoutCancel(t.Context()), batch.Window{MaxSize: 3})
+	b, err := c.allLoops()[0].queue.Next(context.WithoutCancel(t.Context()), batch.Window{MaxSize: 3})
 	if err != nil || len(b.Keys) != 2 || b.Keys[0].Name != "t2" {
 		t.Errorf("order %v, error %v; want t2 first, and one other beside it", b.Keys, err)
 	}
