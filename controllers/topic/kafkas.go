@@ -98,8 +98,9 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 	}
 	var result ctrl.Result
 	// TopicsHandedOver is true if the Kafka is annotated for Sluice to manage its topics. If the Kafka also asks for Strimzi's
-	// topic operator, check regularly whether Strimzi has started to run the cluster.
-	if kafka.TopicsHandedOver() && wantsStrimziTopicOperator(kafka) {
+	// topic operator, check regularly whether Strimzi has started to run the cluster. Strimzi cannot do that while the pods
+	// of a ready cluster are Sluice's, and a change of the Ready condition triggers the next check.
+	if kafka.TopicsHandedOver() && wantsStrimziTopicOperator(kafka) && (len(podSets) > 0 || !r.isReadyUnderSluice(kafka)) {
 		result.RequeueAfter = podSetPollInterval
 	}
 	decision, managedElsewhere := decideAction(kafka, r.controller.matchesExternalCluster(k), podSets)
@@ -108,6 +109,10 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 	}
 	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
 	return result, nil
+}
+
+func (r *kafkaWatcher) isReadyUnderSluice(kafka *apiv1.Kafka) bool {
+	return r.controller.opts.RunsClusters && kafka.HandedOver() && conditions.Ready(kafka.Status.Conditions)
 }
 
 // strimziPodSetNames returns the names of the StrimziPodSets of a Kafka. If there are any, Strimzi runs the cluster, and its

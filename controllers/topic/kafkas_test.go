@@ -298,6 +298,23 @@ func TestTopicsAreNotLeftToStrimzisTopicOperatorWhileSluiceRunsTheBrokerPods(t *
 	}
 }
 
+func TestStrimziPodSetsAreNotPolledWhileSluiceRunsAReadyCluster(t *testing.T) {
+	e := newKafkasEnv(t)
+	e.c.opts.RunsClusters = true
+	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
+	ready := func(k *apiv1.Kafka) { k.Status.Conditions = []apiv1.Condition{{Type: "Ready", Status: "True"}} }
+	if again := e.put(fake.Kafka("k", withStrimzisOperator, managed)); again != podSetPollInterval {
+		t.Errorf("a cluster that is not ready is checked again after %v", again)
+	}
+	if again := e.put(fake.Kafka("k", withStrimzisOperator, managed, ready)); again != 0 {
+		t.Errorf("a ready cluster is checked again after %v", again)
+	}
+	e.podSets = []string{"k-brokers"}
+	if again := e.put(fake.Kafka("k", withStrimzisOperator, managed, ready)); again != podSetPollInterval {
+		t.Errorf("a cluster that Strimzi still runs is checked again after %v", again)
+	}
+}
+
 func TestExternalClusterTakesPrecedenceOverAKafkaWithTheSameName(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.put(fake.Kafka("east"))
