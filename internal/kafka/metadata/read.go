@@ -16,9 +16,14 @@ const (
 	secondReadingDelay = time.Second
 	// probeTimeout bounds a request that only finds out whether a broker or a controller answers.
 	probeTimeout = 5 * time.Second
+	// quickAnswer is the longest response time at which the probe for the active controller is sure to fit into probeTimeout. The
+	// probe sends two requests, and each takes eight round trips on a new connection with TLS and SCRAM.
+	quickAnswer = probeTimeout / 16
 	// maxFailedBrokers is how many brokers readFirstReachableBroker tries before it gives up.
 	maxFailedBrokers = 2
 )
+
+var errSlowBrokers = errors.New("the brokers answer too slowly to tell whether a controller is active")
 
 // Read reads the metadata from one broker that is caught up with the controllers' metadata log. It fails only if no broker
 // answers. Normally it makes three calls: DescribeCluster, Quorum and Partitions.
@@ -42,13 +47,18 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		v.awaitNewMetadataFetches(ctx, kafka)
 	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
-		// Before blaming the controllers, check that the brokers still answer. They may have stopped meanwhile, or the
-		// caller's deadline may have passed.
+		// Without an active controller, a broker holds the requests that it has to forward, and answers other requests as
+		// quickly as ever. Only that difference is evidence against the controllers: a timeout can also mean that the brokers
+		// are slow or have stopped meanwhile, or that the caller's deadline has passed.
+		began := time.Now()
 		if _, err := kafka.DescribeCluster(ctx); err != nil {
 			return nil, err
 		}
-		v.Partitions = observed.Unknown[[]observed.Partition](v.Quorum.Err())
-		return v, nil
+		if time.Since(began) < quickAnswer || isAnyBrokerQuick(ctx, kafka, registration.Brokers) {
+			v.Partitions = observed.Unknown[[]observed.Partition](v.Quorum.Err())
+			return v, nil
+		}
+		v.Quorum = observed.Unknown[observed.Quorum](errSlowBrokers)
 	}
 	untriedBrokers := v.fillFromCaughtUpBroker(ctx, kafka, v.caughtUpBrokers())
 	if confirm && v.sourceBroker != nil {
@@ -59,8 +69,8 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 
 // readQuorum reads the state of the quorum. ErrQuorumHidden is an expected error: the cluster uses ZooKeeper, or refuses
 // DescribeQuorum, as hosted services do. After any other error, it checks whether any controller is active by calling
-// Partitions, which also needs the active controller. If Partitions fails too, the result is ErrNoActiveController. Otherwise
-// the quorum is read once more.
+// Partitions, which also needs the active controller. If Partitions fails too, the result is ErrNoActiveController, which
+// read still has to confirm. Otherwise the quorum is read once more.
 func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum] {
 	quorum, err := kafka.Quorum(ctx)
 	if err == nil || errors.Is(err, observed.ErrQuorumHidden) {
@@ -72,6 +82,24 @@ func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum
 		return observed.Unknown[observed.Quorum](observed.ErrNoActiveController)
 	}
 	return observed.From(kafka.Quorum(ctx))
+}
+
+// isAnyBrokerQuick reports whether a broker answers within quickAnswer. It asks all brokers, because the nodes that the quorum
+// has lost may be frozen brokers. It asks twice, because the first request may have to open a connection.
+func isAnyBrokerQuick(ctx context.Context, kafka Kafka, brokers []observed.Broker) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	isQuick := observed.MapConcurrently(brokers, func(b observed.Broker) bool {
+		for range 2 {
+			began := time.Now()
+			if _, err := kafka.DescribeCluster(observed.WithPinnedBroker(ctx, b.ID)); err == nil && time.Since(began) < quickAnswer {
+				cancel() // the other brokers need not answer
+				return true
+			}
+		}
+		return false
+	})
+	return slices.ContainsFunc(brokers, func(b observed.Broker) bool { return isQuick[b] })
 }
 
 // fillFromCaughtUpBroker fills the view with the metadata of the first broker that answers. brokers are the IDs of the
