@@ -42,8 +42,9 @@ type Controller struct {
 	mu sync.Mutex
 	// loopsByID has the loops of each cluster, oldest first. All but the last are closing.
 	loopsByID map[string][]*loop
-	// loopsByNamespace has the loops that serve each namespace. No other loop can have a KafkaTopic of that namespace.
-	loopsByNamespace map[string][]*loop
+	// lastCluster has the ID of the cluster to which each KafkaTopic was last assigned. Only the loops of that cluster can have
+	// the KafkaTopic.
+	lastCluster map[key]string
 	// loopsCreated counts all loops so far, including the loops that have ended.
 	loopsCreated int
 	// unassigned has the KafkaTopics that belong to no loop. They are kept because their cluster may get a loop later.
@@ -123,7 +124,7 @@ func newController(
 		return nil, err
 	}
 	controller := &Controller{
-		opts: opts, recorder: recorder, loopsByID: map[string][]*loop{}, loopsByNamespace: map[string][]*loop{},
+		opts: opts, recorder: recorder, loopsByID: map[string][]*loop{}, lastCluster: map[key]string{},
 		unassigned: map[key]*apiv1.KafkaTopic{}, unassignedByKafka: map[key]sets.Set[key]{}, protectors: sets.Set[key]{},
 		connections: &connection.Pool{
 			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,

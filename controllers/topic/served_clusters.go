@@ -82,9 +82,6 @@ func (c *Controller) manageCluster(cluster connection.Cluster, blocker *connecti
 		other.stop()
 	}
 	c.loopsByID[l.id()] = append(c.loopsByID[l.id()], l)
-	for namespace := range sets.New(cluster.Namespaces...) {
-		c.loopsByNamespace[namespace] = append(c.loopsByNamespace[namespace], l)
-	}
 	c.assignTopics(l)
 	c.shareExistingProtections(l)
 	c.startLoopIfLeader(l)
@@ -99,7 +96,8 @@ func (c *Controller) assignTopics(l *loop) {
 		if t := c.unassigned[k]; c.loopOf(t) == l {
 			c.removeUnassigned(k)
 			c.missingKafkaHandler.forget(k)
-			c.removeFromOtherLoops(l, k)
+			c.removeFromLoops(k) // another loop may be about to remove the finalizer, which this loop needs
+			c.lastCluster[k] = l.id()
 			// Queue the KafkaTopic like one from the informer's initial list: with a low priority, unless it has an
 			// unreconciled change.
 			const asIfInInitialList = true
@@ -141,13 +139,10 @@ func (c *Controller) removeUnassigned(k key) {
 	}
 }
 
-// removeFromOtherLoops removes a KafkaTopic from all loops except targetLoop, to which it belongs. Another loop may still have
-// the KafkaTopic queued for the removal of its finalizer, but targetLoop needs the finalizer to stay.
-func (c *Controller) removeFromOtherLoops(targetLoop *loop, k key) {
-	for _, l := range c.loopsByNamespace[k.Namespace] {
-		if l != targetLoop {
-			l.reconciler.Forget(k)
-		}
+// removeFromLoops drops a KafkaTopic from the loops that have it, and leaves its finalizer.
+func (c *Controller) removeFromLoops(k key) {
+	for _, l := range c.loopsByID[c.lastCluster[k]] {
+		l.reconciler.Forget(k)
 	}
 }
 
@@ -197,15 +192,9 @@ func (c *Controller) onLoopEnded(l *loop) {
 
 // removeLoop removes a loop. It also removes the cluster's metrics, unless the cluster has another loop. The caller holds c.mu.
 func (c *Controller) removeLoop(l *loop) {
-	removeFrom := func(groups map[string][]*loop, name string) {
-		if groups[name] = slices.DeleteFunc(groups[name], func(other *loop) bool { return other == l }); len(groups[name]) == 0 {
-			delete(groups, name)
-		}
-	}
-	for _, namespace := range l.cluster.Namespaces {
-		removeFrom(c.loopsByNamespace, namespace)
-	}
-	if removeFrom(c.loopsByID, l.id()); c.loopsByID[l.id()] == nil {
+	c.loopsByID[l.id()] = slices.DeleteFunc(c.loopsByID[l.id()], func(other *loop) bool { return other == l })
+	if len(c.loopsByID[l.id()]) == 0 {
+		delete(c.loopsByID, l.id())
 		c.opts.Metrics.Forget(l.id())
 	}
 }

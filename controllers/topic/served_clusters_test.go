@@ -355,3 +355,21 @@ func TestTopicsAreReconciledWithoutPermissionToDescribeBrokerConfigs(t *testing.
 	cancel()
 	<-ended
 }
+
+func TestKafkaTopicRelabeledWithoutALoopGoesToItsNewCluster(t *testing.T) {
+	e := newEnv(t)
+	orders, relabeled := key{Namespace: "ns", Name: "orders"}, aTopic("orders", fake.InCluster("b"))
+	manage := func(name string) *loop {
+		return e.c.manageCluster(connection.Cluster{Name: name, Namespaces: []string{"ns"}, Kafka: &key{Namespace: "ns", Name: name}}, nil)
+	}
+	e.c.onTopicChanged(aTopic("orders", fake.InCluster("a")), true)
+	e.c.onTopicChanged(relabeled, false)
+	a, b := manage("a"), manage("b")
+	if a.index.Has(orders) || !b.index.Has(orders) {
+		t.Errorf("a has %v, and b has %v", a.index.Keys(), b.index.Keys())
+	}
+	e.c.onTopicDeleted(relabeled, false)
+	if b.index.Len()+len(e.c.unassignedByKafka)+len(e.c.lastCluster) > 0 {
+		t.Errorf("the deleted KafkaTopic is remembered: %v, %v, %v", b.index.Keys(), e.c.unassignedByKafka, e.c.lastCluster)
+	}
+}

@@ -44,7 +44,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	defer c.mu.Unlock()
 	k, targetLoop, removingFinalizer := client.ObjectKeyFromObject(t), c.loopOf(t), false
 	c.updateProtection(t, targetLoop)
-	for _, l := range c.loopsByNamespace[k.Namespace] {
+	for _, l := range c.loopsByID[c.lastCluster[k]] {
 		switch {
 		case l == targetLoop || !l.index.Has(k):
 		case targetLoop == nil:
@@ -67,6 +67,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	}
 	c.missingKafkaHandler.forget(k)
 	c.removeUnassigned(k)
+	c.lastCluster[k] = targetLoop.id()
 	if !targetLoop.index.Has(k) && hasKafkaNotFoundCondition(t) {
 		// SetMoved tells the loop not to take the status as proof that the KafkaTopic manages a topic in this cluster. The
 		// KafkaTopic has moved here from a Kafka that did not exist, so any topic in its status may be in another cluster, which
@@ -92,13 +93,11 @@ func (c *Controller) onTopicDeleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	c.removeUnassigned(k)
 	c.missingKafkaHandler.forget(k)
 	c.forgetProtection(k)
-	for _, l := range c.loopsByNamespace[k.Namespace] {
-		if l == targetLoop && !c.opts.UseFinalizers {
-			l.reconciler.Delete(t, unconfirmed)
-		} else {
-			l.reconciler.Forget(k)
-		}
+	if targetLoop != nil && !c.opts.UseFinalizers {
+		targetLoop.reconciler.Delete(t, unconfirmed)
 	}
+	c.removeFromLoops(k)
+	delete(c.lastCluster, k)
 }
 
 // loopOf returns the loop of the cluster that a KafkaTopic belongs to. It returns nil if Sluice does not manage that cluster's
@@ -107,11 +106,10 @@ func (c *Controller) loopOf(t *apiv1.KafkaTopic) *loop {
 	if !c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		return nil
 	}
-	label := t.Labels[apiv1.LabelCluster]
-	for _, l := range c.loopsByNamespace[t.Namespace] {
-		if !l.closing && l.cluster.Serves(t.Namespace, label) {
-			return l
+	for i := range c.opts.Clusters {
+		if external := &c.opts.Clusters[i]; external.Serves(t.Namespace, t.Labels[apiv1.LabelCluster]) {
+			return c.activeLoopLocked(external.ID())
 		}
 	}
-	return nil
+	return c.activeLoopLocked(kafkaOf(t).String())
 }
