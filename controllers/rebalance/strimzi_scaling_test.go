@@ -259,6 +259,27 @@ func TestSluiceWarnsWhenItCannotMoveReplicasOffOrOntoAStrimziBroker(t *testing.T
 	}
 }
 
+func TestScaleDownWaitsForARestartingBrokerAndFailsOnlyIfItStaysDown(t *testing.T) {
+	for downtime, wantFailure := range map[time.Duration]bool{4 * time.Minute: false, 10 * time.Minute: true} {
+		t.Run(downtime.String(), func(t *testing.T) {
+			e := newStrimziEnv(t)
+			e.until("no broker needs to be emptied")
+			e.kafka.Kill(2) // the only broker that can take the replicas of broker 1
+			e.kafka.Step(time.Minute)
+			e.scale(2)
+			e.reconcileFor(downtime)
+			if !wantFailure {
+				e.wantSaid("Waiting: Emptying broker 1: waiting for the restart of broker 2")
+			}
+			e.kafka.Start(2)
+			e.until("Idle: Emptying broker 1: it ")
+			if got := e.reasons(); strings.Contains(got, "RebalanceFailed") != wantFailure {
+				t.Errorf("events %s", got)
+			}
+		})
+	}
+}
+
 // The ConfigMap of a run that an earlier release began does not say for which brokers it was planned.
 func TestScaleDownContinuesIfItsStateConfigMapDoesNotListTheTargetBrokers(t *testing.T) {
 	e := newStrimziEnv(t)

@@ -213,6 +213,55 @@ func TestFailedRebalanceIsRetriedWithExponentialBackoff(t *testing.T) {
 	}
 }
 
+func TestRebalanceThatARestartHasSpoiledIsRepeatedWithoutAFailure(t *testing.T) {
+	t.Parallel()
+	const (
+		waits   = "Idle; remove-brokers[3]"
+		creates = "create remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]"
+	)
+	type look struct {
+		after time.Duration
+		in    []change
+		// want is the summary of the decision, unless it deletes the KafkaRebalance with wantEvent.
+		want      string
+		wantEvent autorebalance.Event
+	}
+	failed := rebalance(removal, "NotReady", []int64{3})
+	for name, looks := range map[string][]look{
+		"the broker returns": {
+			{in: []change{fenced(1), failed}, wantEvent: autorebalance.Stopped},
+			{after: 4 * time.Minute, in: []change{fenced(1)}, want: waits},
+			{after: 4 * time.Minute, want: creates},
+			{after: 4 * time.Minute, in: []change{failed}, wantEvent: autorebalance.Failed},
+		},
+		"the broker is back before the attempt ends": {
+			{in: []change{fenced(1)}, want: creates},
+			{in: []change{failed}, wantEvent: autorebalance.Stopped},
+			{want: creates},
+		},
+		"the broker stays down": {
+			{in: []change{fenced(1), failed}, wantEvent: autorebalance.Stopped},
+			{after: 5 * time.Minute, in: []change{fenced(1)}, want: creates},
+			{after: 5 * time.Minute, in: []change{fenced(1), failed}, wantEvent: autorebalance.Failed},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var memory autorebalance.Attempts
+			for i, l := range looks {
+				in := input(append([]change{going(3)}, l.in...)...)
+				in.Observed.At, in.RetryState = start.Add(l.after), memory
+				d := autorebalance.Decide(in)
+				memory = d.Memory
+				if l.want != "" && summary(d) != l.want || l.want == "" && d.Action.Event != l.wantEvent ||
+					(d.Warning.Reason != "") != (l.wantEvent == autorebalance.Failed) {
+					t.Fatalf("observation %d: %s, with the Event %q", i, summary(d), d.Action.Event)
+				}
+			}
+		})
+	}
+}
+
 // Replicas that came to brokers after the plan was made are moved, too. The first observation
 // after the end may be older than it.
 func TestFinishedRebalanceIsPlannedAgainIfALeavingBrokerStillHasReplicas(t *testing.T) {

@@ -215,11 +215,16 @@ func Backoff(failures int) time.Duration {
 }
 
 // handleFailedRebalance deletes a failed KafkaRebalance, so that a new one is created after a backoff. The failure is not
-// reported if no broker is left to empty or fill. Whether the empty brokers can then be removed is decided by package
-// scaledown.
+// reported if the restart of a broker explains it, or if no broker is left to empty or fill. Whether the empty brokers can
+// then be removed is decided by package scaledown.
 func (d *decider) handleFailedRebalance(r *apiv1.KafkaRebalance, running Operation) {
 	if !d.hasBrokersLeft(running.Mode) {
 		d.deleteRebalance(r, "", "")
+		return
+	}
+	if reason := d.Memory.waitStartTimes.AwaitRestarts(); reason != "" {
+		d.nextStep.WaitReason = cmp.Or(d.nextStep.WaitReason, reason)
+		d.refreshOrDelete(r)
 		return
 	}
 	d.recordFailure(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s",

@@ -1,6 +1,7 @@
 package autorebalance
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -128,6 +129,7 @@ type WaitStartTimes struct {
 	leaving   []int32
 	drained   bool
 	changedAt time.Time
+	restarts  restarts
 }
 
 // Next decides which brokers to empty or to fill, and whether the cluster is ready for that. Emptying comes first. A plan can
@@ -156,11 +158,14 @@ func (s Scaling) Next(cluster observed.Cluster, previous WaitStartTimes) (Step, 
 	unready := s.unreadyNewBrokers(cluster, previous)
 	startTimes.unreadySince = unready.unreadySince
 	step.EligibleBrokers = brokerids.Without(s.desiredBrokers(), unready.overdue)
-	if step.Mode == apiv1.ModeRemoveBrokers {
-		return s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.EligibleBrokers),
-			cluster.At.Sub(startTimes.changedAt)), startTimes
+	if waited := cluster.At.Sub(startTimes.changedAt); step.Mode == apiv1.ModeRemoveBrokers {
+		step = s.removalStep(step, unready, s.racksLosingAllBrokers(registration, step.EligibleBrokers), waited)
+	} else {
+		step = s.additionStep(step, unready, waited)
 	}
-	return s.additionStep(step, unready, cluster.At.Sub(startTimes.changedAt)), startTimes
+	startTimes.restarts = previous.restarts.update(registration, brokerids.Union(step.Brokers, step.EligibleBrokers), cluster.At)
+	step.WaitReason = cmp.Or(step.WaitReason, startTimes.restarts.waitReason())
+	return step, startTimes
 }
 
 // removalStep returns a remove-brokers step with WaitReason set if it cannot start yet. lostRacks are the racks that would be left

@@ -135,10 +135,12 @@ func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.O
 
 // failScaling reports why an operation has not reached its goal, and has it planned again after a pause.
 //
-// If the cluster is temporarily not ready for the operation, as when Strimzi restarts or cordons a new broker, failScaling
+// If the cluster is temporarily not ready for the operation, as when Strimzi restarts a broker or cordons a new one, failScaling
 // reports a wait instead of a failure.
 func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
-	if nextOp := s.nextStep(ctx); nextOp.Mode == op.Mode && nextOp.WaitReason != "" && !nextOp.WaitIsOverdue {
+	nextOp := s.nextStep(ctx)
+	nextOp.WaitReason = cmp.Or(nextOp.WaitReason, s.inMemory.brokerWaits.AwaitRestarts())
+	if nextOp.Mode == op.Mode && nextOp.WaitReason != "" && !nextOp.WaitIsOverdue {
 		if s.Stored.Operation.Mode != "" {
 			return s.writeStopped(ctx, op.String(), nextOp.WaitReason)
 		}
