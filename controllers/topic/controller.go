@@ -127,7 +127,7 @@ func newController(
 		opts: opts, recorder: recorder, loopsByID: map[string][]*loop{}, lastCluster: map[key]string{},
 		unassigned: map[key]*apiv1.KafkaTopic{}, unassignedByKafka: map[key]sets.Set[key]{}, protectors: sets.Set[key]{},
 		connections: &connection.Pool{
-			Dial: dial, Live: apiReader, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
+			Dial: dial, Live: apiReader, Finder: opts.Finder, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
 			// RunsClusters is set if this operator also deploys Kafka clusters, and so has client certificates for their
 			// brokers.
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,
