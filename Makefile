@@ -399,8 +399,8 @@ fuzz: ## Run every fuzz target for FUZZTIME (60s), WALKS (300) random walks of a
 	done
 
 # No test depends on the results. Run benchmarks on an otherwise idle machine.
-.PHONY: bench bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic
-bench: bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic ## Run all benchmarks, and print the results with the machine
+.PHONY: bench bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic bench-fleet
+bench: bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic bench-fleet ## Run all benchmarks, and print the results with the machine
 
 BENCHFLAGS ?=
 bench-admission: ## Measure admission alone and through a real API server; BENCHFLAGS=-h explains
@@ -429,6 +429,11 @@ BENCH_TRAFFIC_FLAGS ?=
 bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice; BENCH_TRAFFIC_FLAGS=-h explains
 	go test -run '^$$' -bench Keys ./internal/cli/top
 	go run ./test/bench/traffic $(BENCH_TRAFFIC_FLAGS)
+
+# Not `go run`, because it starts itself again in a network of its own.
+BENCH_FLEET_FLAGS ?=
+bench-fleet: ## Measure one operator with 50 and 500 clusters, of which some hang; BENCH_FLEET_FLAGS=-h explains
+	go build -o bin/bench-fleet ./test/bench/fleet && bin/bench-fleet $(BENCH_FLEET_FLAGS)
 
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test-versions test-e2e

@@ -42,6 +42,7 @@ type Call struct {
 
 // auditEvent has the fields of an Event of audit.k8s.io that are needed.
 type auditEvent struct {
+	Stage            string
 	Verb, RequestURI string
 	User             struct{ Username string }
 	ObjectRef        struct{ APIGroup, Resource, Subresource, Namespace, Name string }
@@ -72,24 +73,57 @@ func (cp *ControlPlane) enableAudit() error {
 // Calls returns the distinct requests so far; it needs ControlPlaneOptions.Audit. The requests of an operator that was
 // uninstalled are left out: Helm deletes its roles while it is still stopping.
 func (cp *ControlPlane) Calls() ([]Call, error) {
+	calls := callSet{known: map[Call]bool{}}
+	err := cp.readAuditLog(func(e auditEvent) {
+		if !slices.ContainsFunc(cp.unaudited, e.during) {
+			calls.add(e)
+		}
+	})
+	return calls.list, err
+}
+
+// CallsBetween returns one Call for each request in a period, including repeated ones; it needs ControlPlaneOptions.Audit. A
+// request that is not for a resource has its path as the Resource.
+func (cp *ControlPlane) CallsBetween(from, to time.Time) (calls []Call, err error) {
+	err = cp.readAuditLog(func(e auditEvent) {
+		// A watch is logged when it starts and when it ends.
+		isEndOfWatch := e.Verb == "watch" && e.Stage != "ResponseStarted"
+		if call, ofChart := e.call(); ofChart && !isEndOfWatch && e.during(period{from, to}) {
+			if call.Resource == "" {
+				call.Resource, _, _ = strings.Cut(e.RequestURI, "?")
+			}
+			calls = append(calls, call)
+		}
+	})
+	return calls, err
+}
+
+func (cp *ControlPlane) readAuditLog(visit func(auditEvent)) error {
 	log, err := os.Open(cp.auditLog)
 	if err != nil {
-		return nil, fmt.Errorf("reading the audit log: %w", err)
+		return fmt.Errorf("reading the audit log: %w", err)
 	}
 	defer func() { _ = log.Close() }()
-	calls := callSet{known: map[Call]bool{}}
 	for d := json.NewDecoder(log); ; {
 		var e auditEvent
 		// The API server may be writing the last line.
 		if err := d.Decode(&e); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return calls.list, nil
+			return nil
 		} else if err != nil {
-			return nil, fmt.Errorf("reading %s: %w", cp.auditLog, err)
+			return fmt.Errorf("reading %s: %w", cp.auditLog, err)
 		}
-		if !slices.ContainsFunc(cp.unaudited, e.during) {
-			calls.add(e)
-		}
+		visit(e)
 	}
+}
+
+// call returns the request, and whether one of the chart's ServiceAccounts has made it.
+func (e auditEvent) call() (_ Call, ofChart bool) {
+	account, ofChart := strings.CutPrefix(e.User.Username, "system:serviceaccount:"+Namespace+":")
+	o := e.ObjectRef
+	return Call{
+		Account: account, Verb: e.Verb, Group: o.APIGroup, Resource: strings.TrimSuffix(o.Resource+"/"+o.Subresource, "/"),
+		Namespace: o.Namespace, Name: o.Name, Forbidden: e.Annotations["authorization.k8s.io/decision"] == "forbid",
+	}, ofChart
 }
 
 type period struct{ from, to time.Time }
@@ -113,20 +147,16 @@ type callSet struct {
 }
 
 func (s *callSet) add(e auditEvent) {
-	account, ofChart := strings.CutPrefix(e.User.Username, "system:serviceaccount:"+Namespace+":")
+	call, ofChart := e.call()
 	if !ofChart {
 		s.uninstalled = e.Verb == "delete"
 		return
 	}
-	o := e.ObjectRef
-	if o.Resource == "" || s.uninstalled && account == "sluice" {
+	if call.Resource == "" || s.uninstalled && call.Account == "sluice" {
 		return
 	}
 	for _, verb := range e.verbs() {
-		call := Call{
-			Account: account, Verb: verb, Group: o.APIGroup, Resource: strings.TrimSuffix(o.Resource+"/"+o.Subresource, "/"),
-			Namespace: o.Namespace, Name: o.Name, Forbidden: e.Annotations["authorization.k8s.io/decision"] == "forbid",
-		}
+		call.Verb = verb
 		if !s.known[call] {
 			s.known[call] = true
 			s.list = append(s.list, call)
