@@ -46,6 +46,9 @@ func measureSizing(ctx context.Context, o options) (err error) {
 		}, 0, &withPartitions},
 		{"the same with " + apiv1.AnnotationTraffic, func() error { return f.setTraffic(ctx, true) }, traffic.DefaultWindow + checkInterval, &withTraffic},
 		{fmt.Sprintf("%d small clusters", f.size), func() error {
+			if err := f.checkTrafficWasMeasured(ctx); err != nil {
+				return err
+			}
 			f.setTopics(sizingTopics, partitionsPerTopic)
 			return errors.Join(f.setTraffic(ctx, false), f.addClusters(ctx, f.size))
 		}, 0, &withClusters},
@@ -97,4 +100,18 @@ func (f *fleet) setTraffic(ctx context.Context, isMeasured bool) error {
 	return forEach(ctx, f.clusters, func(ctx context.Context, k *fakeKafka) error {
 		return retryAdmission(func() error { return f.kube.Patch(ctx, k.resource(), patch) })
 	})
+}
+
+// checkTrafficWasMeasured guards against a peak that is low only because the samples have failed.
+func (f *fleet) checkTrafficWasMeasured(ctx context.Context) error {
+	metrics, err := f.process.Metrics(ctx)
+	if err != nil {
+		return err
+	}
+	for _, k := range f.clusters {
+		if metrics.Sum("sluice_traffic_broker_bytes_per_second", "namespace="+k.namespace) == 0 {
+			return fmt.Errorf("the operator has measured no traffic of the cluster in %s", k.namespace)
+		}
+	}
+	return nil
 }
