@@ -17,10 +17,10 @@ var (
 	healthObservedAt = clusterDesc("sluice_health_observed_timestamp_seconds", "When the cluster was last observed; 0 if that is not known.")
 )
 
-// Health exports the result of a cluster's health check. It is a method of Rebalance because the rebalance controller runs
+// HealthRecord exports the result of a cluster's health check. It is a method of Rebalance because the rebalance controller runs
 // that check. findings are the problems that the check found. observation is nil if Kafka did not answer, and the partition
 // counts and the disk usage are then left out. Once the record is outdated, a scrape gets the series of an unobserved cluster.
-func (m *Rebalance) Health(namespace, cluster string, record health.Record, findings []health.Finding, observation *health.Cluster, c clock.PassiveClock) {
+func (m *Rebalance) HealthRecord(namespace, cluster string, record health.Record, findings []health.Finding, observation *health.Cluster, c clock.PassiveClock) {
 	current := healthGauges(namespace, cluster, record.State, record.ObservedAt, findings, observation)
 	m.health.replaceFunc(namespace, cluster, func() clusterGauges {
 		if record.IsOutdated(c.Now()) {
@@ -28,6 +28,11 @@ func (m *Rebalance) Health(namespace, cluster string, record health.Record, find
 		}
 		return current
 	})
+}
+
+// Health is HealthRecord for a check that has just ended. It is for programs that embed the controllers.
+func (m *Rebalance) Health(namespace, cluster string, state health.State, findings []health.Finding, observation *health.Cluster) {
+	m.HealthRecord(namespace, cluster, health.Record{State: state, ObservedAt: time.Now()}, findings, observation, clock.RealClock{})
 }
 
 // HealthNotChecked exports a cluster whose first check has not ended yet. observedAt comes from its stored record.

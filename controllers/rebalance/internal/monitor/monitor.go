@@ -47,12 +47,11 @@ const (
 	// confirmationDelay is how long a change of health has to last before it is published. Brokers learn of a new topic or
 	// leader at different times.
 	confirmationDelay = 5 * time.Second
-	// observeTimeout bounds how long one cluster occupies a worker.
+	// observeTimeout bounds one observation.
 	observeTimeout = time.Minute
 )
 
-// Reconciler observes each cluster periodically. It has its own workers and clients, only reads from Kafka, and takes no
-// lock.
+// Reconciler observes each cluster periodically. It only reads from Kafka, and takes no lock.
 type Reconciler struct {
 	env *driver.Env
 	// includesStrimziClusters is true if clusters that Strimzi runs are monitored too, provided that Sluice moves their
@@ -88,7 +87,7 @@ func New(env *driver.Env, includesStrimziClusters bool) *Reconciler {
 	}
 }
 
-// Close has nothing to release: each observation has its own client, which reads the current addresses and Secrets.
+// Close has nothing to release: each observation gives its client back.
 func (r *Reconciler) Close() {}
 
 // Reconcile observes the cluster of a Kafka, and publishes what has changed.
@@ -156,7 +155,7 @@ func (r *Reconciler) observeAndPublish(ctx context.Context, resource *apiv1.Kafk
 		next.ObservedAt = observedAt
 		result.RequeueAfter = min(maxInterval, baseInterval+time.Duration(len(cluster.Partitions))*intervalPerPartition)
 	}
-	r.env.Metrics.Health(resource.Namespace, resource.Name, next, findings, cluster, r.env.Clock)
+	r.env.Metrics.HealthRecord(resource.Namespace, resource.Name, next, findings, cluster, r.env.Clock)
 	if cluster == nil && h.published.State == "" && !conditions.Ready(resource.Status.Conditions) {
 		return result, nil // a new cluster is starting
 	}
