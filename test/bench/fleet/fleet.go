@@ -54,12 +54,16 @@ type fleet struct {
 	options
 	// number keeps the addresses of the fleets apart.
 	number, size int
+	// abort ends the whole run.
+	abort context.CancelCauseFunc
 
 	plane     *harness.ControlPlane
 	kube      client.WithWatch
 	installed *harness.Installation
 	process   *harness.Operator
-	clusters  []*fakeKafka
+	// stopping is closed before the process is stopped on purpose.
+	stopping chan struct{}
+	clusters []*fakeKafka
 	// memoryLimit is the chart's, in bytes.
 	memoryLimit int64
 
@@ -85,7 +89,10 @@ func (f *fleet) create(ctx context.Context) error {
 	if _, err := f.restart(ctx); err != nil {
 		return err
 	}
-	return f.awaitSettled(ctx)
+	if err := f.handOverTopics(ctx); err != nil {
+		return err
+	}
+	return f.awaitAllHealthy(ctx)
 }
 
 func (f *fleet) startControlPlane(ctx context.Context) (err error) {
@@ -138,8 +145,21 @@ func (f *fleet) restart(ctx context.Context) (startedAt time.Time, err error) {
 		return startedAt, err
 	}
 	startedAt = time.Now()
-	f.process, err = f.installed.StartOperator(ctx)
-	return startedAt, err
+	process, err := f.installed.StartOperator(ctx)
+	if err != nil {
+		return startedAt, err
+	}
+	stopping := make(chan struct{})
+	f.process, f.stopping = process, stopping
+	go func() {
+		select {
+		case <-stopping:
+		case <-process.Ended():
+			// An operator ends if it loses its Lease, for example because the machine is overloaded.
+			f.abort(fmt.Errorf("the operator of %d clusters has ended by itself", f.size))
+		}
+	}()
+	return startedAt, nil
 }
 
 func (f *fleet) stopOperator() error {
@@ -148,6 +168,7 @@ func (f *fleet) stopOperator() error {
 		return nil
 	}
 	f.process = nil
+	close(f.stopping)
 	return running.Stop()
 }
 
@@ -231,12 +252,17 @@ func (f *fleet) addKafkaTopics(ctx context.Context, count int) error {
 	})
 }
 
-// awaitSettled waits until all KafkaTopics are ready and all clusters are reported as healthy.
-func (f *fleet) awaitSettled(ctx context.Context) error {
+// handOverTopics annotates the Kafkas, and waits until their KafkaTopics are ready. It does that for a few clusters at a time,
+// because the status writes of all clusters at once would overload an API server that shares two cores.
+func (f *fleet) handOverTopics(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
-	for _, k := range f.clusters {
-		err := wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+	patch := mergePatch(`{"metadata":{"annotations":{%q:"true"}}}`, apiv1.AnnotationSluiceTopics)
+	return forEach(ctx, f.clusters, func(ctx context.Context, k *fakeKafka) error {
+		if err := retryAdmission(func() error { return f.kube.Patch(ctx, k.resource(), patch) }); err != nil {
+			return err
+		}
+		err := wait.PollUntilContextCancel(ctx, 500*time.Millisecond, false, func(ctx context.Context) (bool, error) {
 			var topics apiv1.KafkaTopicList
 			err := f.kube.List(ctx, &topics, client.InNamespace(k.namespace))
 			return !slices.ContainsFunc(topics.Items, func(t apiv1.KafkaTopic) bool { return !conditions.Ready(t.Status.Conditions) }), err
@@ -244,6 +270,14 @@ func (f *fleet) awaitSettled(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("waiting for the KafkaTopics in %s to be ready: %w", k.namespace, err)
 		}
+		return nil
+	})
+}
+
+func (f *fleet) awaitAllHealthy(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
+	defer cancel()
+	for _, k := range f.clusters {
 		if err := f.awaitHealth(ctx, k, health.Healthy); err != nil {
 			return fmt.Errorf("waiting for the cluster in %s to be reported as healthy: %w", k.namespace, err)
 		}

@@ -120,8 +120,13 @@ func run(ctx context.Context, o options) (err error) {
 		}
 	}
 	fmt.Printf("%s, load %s\n", machine.Describe(), machine.Load())
+	ctx, abort := context.WithCancelCause(ctx)
+	defer func() {
+		err = errors.Join(context.Cause(ctx), err)
+		abort(nil)
+	}()
 	if o.measures(partSizing) {
-		return measureSizing(ctx, o)
+		return measureSizing(ctx, o, abort)
 	}
 	var fleets []*fleet
 	defer func() {
@@ -130,7 +135,7 @@ func run(ctx context.Context, o options) (err error) {
 		}
 	}()
 	for i, size := range o.sizes {
-		fleets = append(fleets, &fleet{options: o, number: i, size: size})
+		fleets = append(fleets, &fleet{options: o, abort: abort, number: i, size: size})
 	}
 	if err := measure(ctx, o, fleets); err != nil {
 		return err

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
@@ -21,9 +24,9 @@ const (
 
 // measureSizing measures the memory that the guide to installing advises. It changes one thing at a time, restarts the operator,
 // and compares the peaks.
-func measureSizing(ctx context.Context, o options) (err error) {
+func measureSizing(ctx context.Context, o options, abort context.CancelCauseFunc) (err error) {
 	o.topics = sizingTopics
-	f := &fleet{options: o, size: baseClusters + addedClusters}
+	f := &fleet{options: o, abort: abort, size: baseClusters + addedClusters}
 	defer func() { err = errors.Join(err, f.stop()) }()
 	if err := f.startControlPlane(ctx); err != nil {
 		return err
@@ -31,33 +34,35 @@ func measureSizing(ctx context.Context, o options) (err error) {
 	const addedPartitions = baseClusters * (largeTopics*largePartitions - sizingTopics*partitionsPerTopic)
 	var base, withPartitions, withTraffic, withClusters, withTopics int64
 	for _, step := range []struct {
-		what   string
-		change func() error
-		// lasts is the least time to measure for.
-		lasts time.Duration
-		peak  *int64
+		what       string
+		change     func() error
+		hasTraffic bool
+		peak       *int64
 	}{
 		{fmt.Sprintf("%d small clusters", baseClusters), func() error {
-			return errors.Join(f.addClusters(ctx, baseClusters), f.installChart(ctx))
-		}, 0, &base},
+			if err := errors.Join(f.addClusters(ctx, baseClusters), f.installChart(ctx)); err != nil {
+				return err
+			}
+			if _, err := f.restart(ctx); err != nil {
+				return err
+			}
+			return f.handOverTopics(ctx)
+		}, false, &base},
 		{fmt.Sprintf("%d clusters of %d partitions", baseClusters, largeTopics*largePartitions), func() error {
 			f.setTopics(largeTopics, largePartitions)
 			return nil
-		}, 0, &withPartitions},
-		{"the same with " + apiv1.AnnotationTraffic, func() error { return f.setTraffic(ctx, true) }, traffic.DefaultWindow + checkInterval, &withTraffic},
+		}, false, &withPartitions},
+		{"the same with " + apiv1.AnnotationTraffic, func() error { return f.setTraffic(ctx, true) }, true, &withTraffic},
 		{fmt.Sprintf("%d small clusters", f.size), func() error {
-			if err := f.checkTrafficWasMeasured(ctx); err != nil {
-				return err
-			}
 			f.setTopics(sizingTopics, partitionsPerTopic)
-			return errors.Join(f.setTraffic(ctx, false), f.addClusters(ctx, f.size))
-		}, 0, &withClusters},
+			return errors.Join(f.setTraffic(ctx, false), f.addClusters(ctx, f.size), f.handOverTopics(ctx))
+		}, false, &withClusters},
 		{fmt.Sprintf("the same with %d KafkaTopics", f.size*sizingTopics), func() error {
-			return errors.Join(f.addKafkaTopics(ctx, sizingTopics), f.awaitSettled(ctx))
-		}, 0, &withTopics},
+			return errors.Join(f.addKafkaTopics(ctx, sizingTopics), f.handOverTopics(ctx))
+		}, false, &withTopics},
 	} {
 		if err = step.change(); err == nil {
-			*step.peak, err = f.peakAfterRestart(ctx, step.lasts)
+			*step.peak, err = f.peakAfterRestart(ctx, step.hasTraffic)
 		}
 		if err != nil {
 			return fmt.Errorf("with %s: %w", step.what, err)
@@ -71,7 +76,7 @@ func measureSizing(ctx context.Context, o options) (err error) {
 	return nil
 }
 
-func (f *fleet) peakAfterRestart(ctx context.Context, lasts time.Duration) (int64, error) {
+func (f *fleet) peakAfterRestart(ctx context.Context, hasTraffic bool) (int64, error) {
 	startedAt, err := f.restart(ctx)
 	if err != nil {
 		return 0, err
@@ -79,10 +84,12 @@ func (f *fleet) peakAfterRestart(ctx context.Context, lasts time.Duration) (int6
 	if _, err := f.awaitStart(ctx, startedAt); err != nil {
 		return 0, err
 	}
-	if err := pauseUntil(ctx, startedAt.Add(lasts)); err != nil {
-		return 0, err
+	if hasTraffic {
+		if err := f.awaitTraffic(ctx); err != nil {
+			return 0, fmt.Errorf("waiting for the traffic of all clusters to be measured: %w", err)
+		}
 	}
-	if err := f.awaitSettled(ctx); err != nil {
+	if err := f.awaitAllHealthy(ctx); err != nil {
 		return 0, err
 	}
 	p, err := f.readFootprint(ctx)
@@ -102,16 +109,12 @@ func (f *fleet) setTraffic(ctx context.Context, isMeasured bool) error {
 	})
 }
 
-// checkTrafficWasMeasured guards against a peak that is low only because the samples have failed.
-func (f *fleet) checkTrafficWasMeasured(ctx context.Context) error {
-	metrics, err := f.process.Metrics(ctx)
-	if err != nil {
-		return err
-	}
-	for _, k := range f.clusters {
-		if metrics.Sum("sluice_traffic_broker_bytes_per_second", "namespace="+k.namespace) == 0 {
-			return fmt.Errorf("the operator has measured no traffic of the cluster in %s", k.namespace)
-		}
-	}
-	return nil
+// awaitTraffic waits until the operator has the samples of a whole window for every cluster.
+func (f *fleet) awaitTraffic(ctx context.Context) error {
+	return wait.PollUntilContextTimeout(ctx, 10*time.Second, traffic.DefaultWindow+f.patience, true, func(ctx context.Context) (bool, error) {
+		metrics, err := f.process.Metrics(ctx)
+		return !slices.ContainsFunc(f.clusters, func(k *fakeKafka) bool {
+			return metrics.Sum("sluice_traffic_broker_bytes_per_second", "namespace="+k.namespace) == 0
+		}), err
+	})
 }
