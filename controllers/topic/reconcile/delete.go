@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -45,7 +44,7 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 			unconfirmed = append(unconfirmed, w)
 		}
 	}
-	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(unconfirmed), func(i int) {
+	r.config.requestConcurrently(ctx, len(unconfirmed), func(i int) {
 		w := unconfirmed[i]
 		_, err := readMetadata(ctx, r.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
 		r.heartbeat.Beat()

@@ -23,14 +23,29 @@ import (
 const (
 	// maxConcurrentRequests is how many requests to the API server a batch makes at the same time.
 	maxConcurrentRequests = 16
+	// maxExtraRequests limits these requests for all batches together, beyond the one that each batch may always make. Hundreds of
+	// clusters could otherwise overload the API server until the operator fails to renew its Lease, and exits.
+	maxExtraRequests = 64
 )
+
+// requestConcurrently calls request for each index below count, as concurrently as the other batches permit. It never waits for them.
+func (c *Config) requestConcurrently(ctx context.Context, count int, request func(i int)) {
+	c.extraRequestsMu.Lock()
+	extra := max(0, min(count-1, maxConcurrentRequests-1, maxExtraRequests-c.extraRequests))
+	c.extraRequests += extra
+	c.extraRequestsMu.Unlock()
+	workqueue.ParallelizeUntil(ctx, 1+extra, count, request)
+	c.extraRequestsMu.Lock()
+	defer c.extraRequestsMu.Unlock()
+	c.extraRequests -= extra
+}
 
 // patchAll patches KafkaTopics concurrently. patchOf returns a resource's merge patch, and whether it is for the status
 // subresource. writeKind names the write in metrics and logs. If a patch fails, for example because the resource has changed
 // since it was read, the rest of the batch skips that resource, and it is queued again.
 func (r *reconciliation) patchAll(ctx context.Context, items []*workItem, writeKind string,
 	patchOf func(*workItem) (patch map[string]any, isStatus bool)) {
-	workqueue.ParallelizeUntil(ctx, maxConcurrentRequests, len(items), func(i int) {
+	r.config.requestConcurrently(ctx, len(items), func(i int) {
 		w := items[i]
 		data, isStatus := patchOf(w)
 		start := r.config.Clock.Now()

@@ -5,6 +5,7 @@ package reconcile
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -61,6 +62,10 @@ type Config struct {
 	// OrphanAfter. The annotation sluice.dev/on-unreachable of a namespace takes precedence.
 	OrphanUnreachable bool
 	OrphanAfter       time.Duration
+
+	// extraRequests counts toward maxExtraRequests.
+	extraRequests   int
+	extraRequestsMu sync.Mutex
 }
 
 // Reconciler reconciles the topics of one Kafka cluster. Between batches, it remembers the writes that Kafka may not show yet.
