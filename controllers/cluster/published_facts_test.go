@@ -75,7 +75,7 @@ func TestFactsKeepTheLastKnownReplicasOfAnOfflineVolume(t *testing.T) {
 	e.spread(3)
 	e.turns(1)
 	before, _ := e.facts().Broker(1)
-	e.kafka.OfflineLogDirs = map[int32][]string{1: {"/var/lib/kafka/data-0/kafka-log1"}}
+	e.kafka.OfflineLogDirs = map[int32][]string{1: {"/var/lib/kafka/data/kafka-log1"}}
 	e.turns(3)
 	after, _ := e.facts().Broker(1)
 	if len(after.UnobservedVolumes) != 1 || after.UnobservedVolumes[0].Replicas != before.Volumes[0].Replicas || before.Volumes[0].Replicas == 0 {
