@@ -43,8 +43,8 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, targetLoop, removingFinalizer := client.ObjectKeyFromObject(t), c.loopOf(t), false
-	for _, l := range c.loops {
-		c.shareProtection(t, l, targetLoop)
+	c.updateProtection(t, targetLoop)
+	for _, l := range c.loopsByID[c.lastCluster[k]] {
 		switch {
 		case l == targetLoop || !l.index.Has(k):
 		case targetLoop == nil:
@@ -58,7 +58,7 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 		}
 	}
 	if targetLoop == nil {
-		c.unassigned[k] = t
+		c.putUnassigned(t)
 		// The KafkaTopic's Kafka may not exist. The handler then reports that in the status, or lets a deletion finish. It
 		// leaves the KafkaTopic alone while a loop is still removing the finalizer.
 		inNoLoop := !removingFinalizer
@@ -66,7 +66,8 @@ func (c *Controller) onTopicChanged(t *apiv1.KafkaTopic, initial bool) {
 		return
 	}
 	c.missingKafkaHandler.forget(k)
-	delete(c.unassigned, k)
+	c.removeUnassigned(k)
+	c.lastCluster[k] = targetLoop.id()
 	if !targetLoop.index.Has(k) && hasKafkaNotFoundCondition(t) {
 		// SetMoved tells the loop not to take the status as proof that the KafkaTopic manages a topic in this cluster. The
 		// KafkaTopic has moved here from a Kafka that did not exist, so any topic in its status may be in another cluster, which
@@ -89,16 +90,14 @@ func (c *Controller) onTopicDeleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, targetLoop := client.ObjectKeyFromObject(t), c.loopOf(t)
-	delete(c.unassigned, k)
+	c.removeUnassigned(k)
 	c.missingKafkaHandler.forget(k)
-	for _, l := range c.loops {
-		l.reconciler.ForgetProtector(k)
-		if l == targetLoop && !c.opts.UseFinalizers {
-			l.reconciler.Delete(t, unconfirmed)
-		} else {
-			l.reconciler.Forget(k)
-		}
+	c.forgetProtection(k)
+	if targetLoop != nil && !c.opts.UseFinalizers {
+		targetLoop.reconciler.Delete(t, unconfirmed)
 	}
+	c.removeFromLoops(k)
+	delete(c.lastCluster, k)
 }
 
 // loopOf returns the loop of the cluster that a KafkaTopic belongs to. It returns nil if Sluice does not manage that cluster's
@@ -107,10 +106,10 @@ func (c *Controller) loopOf(t *apiv1.KafkaTopic) *loop {
 	if !c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		return nil
 	}
-	for _, l := range c.loops {
-		if !l.closing && l.cluster.Serves(t.Namespace, t.Labels[apiv1.LabelCluster]) {
-			return l
+	for i := range c.opts.Clusters {
+		if external := &c.opts.Clusters[i]; external.Serves(t.Namespace, t.Labels[apiv1.LabelCluster]) {
+			return c.activeLoopLocked(external.ID())
 		}
 	}
-	return nil
+	return c.activeLoopLocked(kafkaOf(t).String())
 }
