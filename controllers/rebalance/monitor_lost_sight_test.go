@@ -147,7 +147,7 @@ func (w *watched) wantGuarantee(d time.Duration, brokeAt time.Time) {
 			w.kafka.Step(30 * time.Second)
 		} else {
 			w.run(0)
-			w.kafka.Step(w.extraPause)
+			w.kafka.Step(max(w.extraPause, time.Second)) // time also passes if the monitor asks for no further check
 		}
 		age := w.clock.Since(brokeAt)
 		if refusals := w.refusals(); refusals[volumeRule] == "" || refusals[scaleDownRule] == "" {
