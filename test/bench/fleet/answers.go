@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 var supportedRequests = []kmsg.Key{
@@ -167,13 +168,12 @@ func (k *fakeKafka) describeLogDirs(broker int32) kmsg.Response {
 }
 
 func listOffsets(req *kmsg.ListOffsetsRequest) kmsg.Response {
-	const earliest = -2
 	resp := &kmsg.ListOffsetsResponse{}
 	for _, t := range req.Topics {
 		offsets := kmsg.ListOffsetsResponseTopic{Topic: t.Topic}
 		for _, p := range t.Partitions {
 			found := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition, Timestamp: -1}
-			if p.Timestamp != earliest {
+			if p.Timestamp == observed.EndOfLog { // nothing is ever deleted, so the logs start at 0
 				found.Offset = endOffset()
 			}
 			offsets.Partitions = append(offsets.Partitions, found)

@@ -114,7 +114,7 @@ func (f *fleet) awaitTraffic(ctx context.Context) error {
 	return wait.PollUntilContextTimeout(ctx, 10*time.Second, traffic.DefaultWindow+f.patience, true, func(ctx context.Context) (bool, error) {
 		metrics, err := f.process.Metrics(ctx)
 		return !slices.ContainsFunc(f.clusters, func(k *fakeKafka) bool {
-			return metrics.Sum("sluice_traffic_broker_bytes_per_second", "namespace="+k.namespace) == 0
+			return metrics.Sum("sluice_traffic_window_seconds", "namespace="+k.namespace) == 0
 		}), err
 	})
 }
