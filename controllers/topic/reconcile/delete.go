@@ -44,7 +44,7 @@ func (r *reconciliation) confirmDeletions(ctx context.Context) {
 			unconfirmed = append(unconfirmed, w)
 		}
 	}
-	r.config.requestConcurrently(ctx, len(unconfirmed), func(i int) {
+	r.config.requests.forEach(ctx, len(unconfirmed), func(i int) {
 		w := unconfirmed[i]
 		_, err := readMetadata(ctx, r.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
 		r.heartbeat.Beat()

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 
+	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -23,21 +25,38 @@ import (
 const (
 	// maxConcurrentRequests is how many requests to the API server a batch makes at the same time.
 	maxConcurrentRequests = 16
-	// maxExtraRequests limits these requests for all batches together, beyond the one that each batch may always make. Hundreds of
-	// clusters could otherwise overload the API server until the operator fails to renew its Lease, and exits.
-	maxExtraRequests = 64
+	// maxTotalRequests limits these requests for all batches together. Hundreds of clusters could otherwise overload the API server
+	// until the operator fails to renew its Lease, and exits. Only maxExtraRequests of them are for more than one request of a
+	// batch, so that a few batches with slow requests cannot hold up the others.
+	maxTotalRequests = 96
+	maxExtraRequests = 48
 )
 
-// requestConcurrently calls request for each index below count, as concurrently as the other batches permit. It never waits for them.
-func (c *Config) requestConcurrently(ctx context.Context, count int, request func(i int)) {
-	c.extraRequestsMu.Lock()
-	extra := max(0, min(count-1, maxConcurrentRequests-1, maxExtraRequests-c.extraRequests))
-	c.extraRequests += extra
-	c.extraRequestsMu.Unlock()
-	workqueue.ParallelizeUntil(ctx, 1+extra, count, request)
-	c.extraRequestsMu.Lock()
-	defer c.extraRequestsMu.Unlock()
-	c.extraRequests -= extra
+// requestLimiter enforces the limits on concurrent requests. The zero value is ready for use.
+type requestLimiter struct {
+	mu    sync.Mutex
+	extra int
+	total *semaphore.Weighted
+}
+
+// forEach calls request for each index below count, as concurrently as the other batches permit, until ctx ends.
+func (l *requestLimiter) forEach(ctx context.Context, count int, request func(i int)) {
+	l.mu.Lock()
+	if l.total == nil {
+		l.total = semaphore.NewWeighted(maxTotalRequests)
+	}
+	extra := max(0, min(count-1, maxConcurrentRequests-1, maxExtraRequests-l.extra))
+	l.extra += extra
+	l.mu.Unlock()
+	workqueue.ParallelizeUntil(ctx, 1+extra, count, func(i int) {
+		if l.total.Acquire(ctx, 1) == nil {
+			defer l.total.Release(1)
+			request(i)
+		}
+	})
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.extra -= extra
 }
 
 // patchAll patches KafkaTopics concurrently. patchOf returns a resource's merge patch, and whether it is for the status
@@ -45,7 +64,7 @@ func (c *Config) requestConcurrently(ctx context.Context, count int, request fun
 // since it was read, the rest of the batch skips that resource, and it is queued again.
 func (r *reconciliation) patchAll(ctx context.Context, items []*workItem, writeKind string,
 	patchOf func(*workItem) (patch map[string]any, isStatus bool)) {
-	r.config.requestConcurrently(ctx, len(items), func(i int) {
+	r.config.requests.forEach(ctx, len(items), func(i int) {
 		w := items[i]
 		data, isStatus := patchOf(w)
 		start := r.config.Clock.Now()

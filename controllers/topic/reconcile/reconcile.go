@@ -5,7 +5,6 @@ package reconcile
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -63,9 +62,7 @@ type Config struct {
 	OrphanUnreachable bool
 	OrphanAfter       time.Duration
 
-	// extraRequests counts toward maxExtraRequests.
-	extraRequests   int
-	extraRequestsMu sync.Mutex
+	requests requestLimiter
 }
 
 // Reconciler reconciles the topics of one Kafka cluster. Between batches, it remembers the writes that Kafka may not show yet.
