@@ -34,6 +34,11 @@ type strimziOperator interface {
 	hold(t *testing.T)
 	// release lets it reconcile again.
 	release(t *testing.T)
+	// stopBroker stops a broker of the pool "brokers", and keeps it from starting until startBroker is called.
+	stopBroker(t *testing.T, id int32)
+	startBroker(t *testing.T, id int32)
+	// restartSluice restarts Sluice's operator, which runs in pods beside the real Strimzi, and as a process beside the simulated one.
+	restartSluice(t *testing.T)
 }
 
 // beside is a cluster that Strimzi runs. Its scenes act only as a user does, and ask Kafka for the result.

@@ -29,6 +29,20 @@ func TestScalingAndRebalancingWorkBesideASimulatedStrimzi(t *testing.T) {
 	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
 }
 
+// TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails drains a broker and observes the health without listeners in the status.
+func TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails(t *testing.T) {
+	c, s := startImitation(t)
+	createFailingCluster(c, s).play("unsupported version", (*beside).unsupportedVersion)
+}
+
+// TestHealthIsObservedWhileASimulatedStrimziFailsOrIsPaused plays the scenes that mostly wait for the next health check.
+func TestHealthIsObservedWhileASimulatedStrimziFailsOrIsPaused(t *testing.T) {
+	c, s := startImitation(t)
+	b := createFailingCluster(c, s)
+	b.play("broker down", func(b *beside) { b.brokerDoesNotStart(func() {}) })
+	b.play("paused", (*beside).pausedReconciliation)
+}
+
 // startImitation starts the simulated Strimzi, and the operator with more arguments.
 func startImitation(t *testing.T, args ...string) (*cluster, imitation) {
 	t.Helper()
@@ -71,7 +85,7 @@ func startPlaneForImitation(t *testing.T) *cluster {
 
 func (c *cluster) imitateStrimzi(delay func(context.Context) error) imitation {
 	t := c.t
-	s := imitation{strimzi.Start(strimzi.Options{
+	s := imitation{c: c, Imitation: strimzi.Start(strimzi.Options{
 		Client: c.client, Kafka: types.NamespacedName{Namespace: namespace, Name: name}, Delay: delay,
 		Logf: func(format string, args ...any) {
 			t.Logf("%s Strimzi: %s", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
@@ -81,7 +95,10 @@ func (c *cluster) imitateStrimzi(delay func(context.Context) error) imitation {
 	return s
 }
 
-type imitation struct{ *strimzi.Imitation }
+type imitation struct {
+	*strimzi.Imitation
+	c *cluster
+}
 
 func (imitation) adapt(o *unstructured.Unstructured) {
 	if *previousOperator && o.GetKind() == apiv1.KindKafka {
@@ -94,6 +111,35 @@ func (imitation) adapt(o *unstructured.Unstructured) {
 
 func (s imitation) hold(*testing.T)    { s.Hold(true) }
 func (s imitation) release(*testing.T) { s.Hold(false) }
+
+func (s imitation) stopBroker(t *testing.T, id int32) {
+	t.Helper()
+	if err := s.StopBroker(t.Context(), id); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s imitation) startBroker(t *testing.T, id int32) {
+	t.Helper()
+	if err := s.StartBroker(t.Context(), id); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// restartSluice holds the simulator meanwhile, because its delays read the operator's metrics.
+func (s imitation) restartSluice(t *testing.T) {
+	t.Helper()
+	s.Hold(true)
+	defer s.Hold(false)
+	if err := s.c.operator.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	operator, err := s.c.chart.StartOperator(t.Context(), s.c.args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.c.operator = operator
+}
 
 // scalingIsReconciled has Sluice reconcile the cluster, with a dummy annotation, and waits until it has done so from beginning to
 // end: the first reconciliation that is counted may have begun earlier.

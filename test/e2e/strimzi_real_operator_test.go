@@ -217,6 +217,25 @@ func (s realStrimzi) release(t *testing.T) {
 	s.scaleOperator(t, 1)
 }
 
+func (s realStrimzi) stopBroker(t *testing.T, id int32) {
+	t.Helper()
+	if err := s.c.nodes.Hold(t.Context(), brokerPod(id)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s realStrimzi) startBroker(t *testing.T, id int32) {
+	t.Helper()
+	if err := s.c.nodes.Release(t.Context(), brokerPod(id)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s realStrimzi) restartSluice(t *testing.T) {
+	t.Helper()
+	s.c.in(t).restartSluice()
+}
+
 func (s realStrimzi) scaleOperator(t *testing.T, replicas int) {
 	t.Helper()
 	cmd := kubectl(t, s.c.plane, "scale", "deployment", "strimzi-cluster-operator", "-n", strimziNamespace, "--replicas="+strconv.Itoa(replicas))

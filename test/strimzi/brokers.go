@@ -171,6 +171,7 @@ func optionsOf(k *apiv1.Kafka) (kafka.Options, error) {
 	}
 	for _, l := range spec.Listeners {
 		listener := kafka.Listener{Name: strings.ToUpper(l.Name), TLS: l.TLS, Mutual: l.Authentication.Type == "tls"}
+		listener.Hosts = []string{"127.0.0.1", "localhost", fmt.Sprintf("%s-kafka-bootstrap.%s.svc", k.Name, k.Namespace)}
 		if l.Authentication.Type == scram {
 			listener.Mechanisms = []string{strings.ToUpper(scram)}
 		}

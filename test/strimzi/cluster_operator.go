@@ -28,6 +28,8 @@ type reconciliation struct {
 	nodes map[string][]int64
 	// blocked are the brokers that are not removed yet, because one of them has replicas.
 	blocked []int32
+	// reportedPools are the pools whose status this reconciliation has written.
+	reportedPools []apiv1.UsedNodePool
 }
 
 func (s *Imitation) reconcileCluster(ctx context.Context) error {
@@ -37,17 +39,24 @@ func (s *Imitation) reconcileCluster(ctx context.Context) error {
 		return nil
 	}
 	r := &reconciliation{Imitation: s, kafka: &apiv1.Kafka{}}
-	if err := s.Client.Get(ctx, s.Kafka, r.kafka); err != nil || apiv1.Paused(r.kafka) {
+	if err := s.Client.Get(ctx, s.Kafka, r.kafka); err != nil {
 		return client.IgnoreNotFound(err)
+	}
+	if apiv1.Paused(r.kafka) {
+		return r.replaceStatus(ctx, r.pausedStatus())
 	}
 	// The order is that of KafkaClusterCreator.prepareKafkaCluster and KafkaReconciler.reconcile. Node IDs are added to the
 	// status before the pods are created, and removed before the pods are deleted, and a cordon changes only when the new brokers
 	// run.
 	for _, step := range []func(context.Context) error{
-		r.assignNodes, r.checkScaleDown, r.writePVCs, r.restartBroker, r.writePoolStatuses, r.writePodSets, r.stopBrokers,
-		r.startBrokers, r.changeCordons, r.unregister, r.deletePVCs, r.writeStatus,
+		r.checkVersion, r.assignNodes, r.checkScaleDown, r.writePVCs, r.restartBroker, r.writePoolStatuses, r.writePodSets, r.stopBrokers,
+		r.startBrokers, r.forwardPorts, r.awaitBrokers, r.changeCordons, r.unregister, r.deletePVCs, r.writeStatus,
 	} {
-		if err := step(ctx); err != nil {
+		err := step(ctx)
+		if failure, ok := errors.AsType[*failureError](err); ok {
+			return r.replaceStatus(ctx, r.failedStatus(failure))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -155,6 +164,7 @@ func (r *reconciliation) writePoolStatuses(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		r.reportedPools = append(r.reportedPools, apiv1.UsedNodePool{Name: p.Name})
 	}
 	return nil
 }
@@ -227,9 +237,7 @@ func (r *reconciliation) writeStatus(ctx context.Context) error {
 		}}
 	}
 	status.Conditions = append(status.Conditions, ready()...)
-	for _, p := range r.pools {
-		status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: p.Name})
-	}
+	status.KafkaNodePools = r.reportedPools
 	for _, l := range r.kafka.Spec.Kafka.Listeners {
 		// Like the address of a Service, that of the first broker does not change.
 		listener := apiv1.ListenerStatus{Name: l.Name, BootstrapServers: r.brokers.At(strings.ToUpper(l.Name))[0]}
@@ -238,6 +246,10 @@ func (r *reconciliation) writeStatus(ctx context.Context) error {
 		}
 		status.Listeners = append(status.Listeners, listener)
 	}
+	return r.replaceStatus(ctx, status)
+}
+
+func (r *reconciliation) replaceStatus(ctx context.Context, status apiv1.KafkaStatus) error {
 	if reflect.DeepEqual(status, r.kafka.Status) {
 		return nil
 	}

@@ -4,7 +4,11 @@
 // Strimzi takes seconds or minutes between two steps, it waits for Options.Delay. It restarts brokers only on request, and does
 // not change their configs or roles, or run Cruise Control.
 //
-// The scenarios of test/e2e/beside_strimzi_test.go are its contract: they also run against Strimzi itself.
+// A pause, an unsupported Kafka version and a broker that does not start change the status as they do with Strimzi. The simulator
+// listens on the ports of the Kafka's listeners, so only one can run at a time in a network namespace.
+//
+// The scenarios of test/e2e/beside_strimzi_test.go and beside_strimzi_failures_test.go are its contract: they also run against
+// Strimzi itself.
 package strimzi
 
 import (
@@ -56,12 +60,19 @@ type Imitation struct {
 	cordoned map[int32]bool
 	// lostDisks are the running brokers whose PVCs were deleted.
 	lostDisks map[int32]bool
+	// down are the brokers that StopBroker has stopped.
+	down map[int32]bool
+	// ports are the open ports, by the names of their listeners.
+	ports map[string]*bootstrapPort
 }
 
 // Start starts to reconcile.
 func Start(opts Options) *Imitation {
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Imitation{Options: opts, cancel: cancel, cordoned: map[int32]bool{}, lostDisks: map[int32]bool{}}
+	s := &Imitation{
+		Options: opts, cancel: cancel,
+		cordoned: map[int32]bool{}, lostDisks: map[int32]bool{}, down: map[int32]bool{}, ports: map[string]*bootstrapPort{},
+	}
 	s.done.Go(func() {
 		startEntityOperator := sync.OnceFunc(func() { s.done.Go(func() { s.repeat(ctx, s.reconcileEntities) }) })
 		s.repeat(ctx, func(ctx context.Context) error {
@@ -98,6 +109,9 @@ func (s *Imitation) Hold(held bool) {
 func (s *Imitation) Stop() {
 	s.cancel()
 	s.done.Wait()
+	for _, p := range s.ports {
+		_ = p.listener.Close()
+	}
 	if s.admin != nil {
 		s.admin.Close()
 	}
