@@ -225,7 +225,7 @@ func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestValidationIgnoresTheObservedStateOfAStrimziClusterIfItIsStale(t *testing.T) {
+func TestValidationUsesTheFactsOfAStrimziClusterOnlyWhileSluiceMovesItsReplicas(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		annotation string
@@ -233,7 +233,7 @@ func TestValidationIgnoresTheObservedStateOfAStrimziClusterIfItIsStale(t *testin
 		want       bool
 	}{
 		"they are current":             {apiv1.AnnotationSluiceRebalance, time.Hour, true},
-		"they have expired":            {apiv1.AnnotationSluiceRebalance, -time.Second, false},
+		"they have expired":            {apiv1.AnnotationSluiceRebalance, -time.Second, true},
 		"the annotation was removed":   {"example.com/other", time.Hour, false},
 		"Sluice is asked to run Kafka": {apiv1.AnnotationSluiceManaged, time.Hour, false},
 	} {

@@ -21,6 +21,10 @@ import (
 // defaultTimeout bounds one call, including its retries and all of its requests.
 const defaultTimeout = 30 * time.Second
 
+// idleTimeoutWithHosts is how long an unused connection stays open if Config.Hosts is set. It outlasts the pauses between
+// periodic checks, because each new connection needs a lookup. Brokers close idle connections after ten minutes by default.
+const idleTimeoutWithHosts = 4 * time.Minute
+
 // Config of a Client.
 type Config struct {
 	// BootstrapServers are host:port pairs, at least one.
@@ -48,6 +52,9 @@ type Config struct {
 	// negotiate versions, and the extra attempts that are started while a slow read is still waiting. Observe is called
 	// concurrently.
 	Observe func(api string, d time.Duration, err error)
+	// OnFailure, if set, is called concurrently for each attempt that fails, including the attempts that Observe leaves out. A
+	// canceled attempt is not a failure.
+	OnFailure func(error)
 }
 
 // Client makes batch calls to one Kafka cluster. It can be used concurrently.
@@ -69,6 +76,7 @@ type Client struct {
 	// allowedHosts is Config.Hosts.
 	allowedHosts transport.Hosts
 	observe      func(api string, d time.Duration, err error)
+	onFailure    func(error)
 	// brokerRotation counts the requests that any broker can answer, so that each request starts with a different broker.
 	brokerRotation atomic.Uint64
 	// sampleRotation is a counter that varies which items of a batch are retried individually after Kafka has refused the
@@ -95,6 +103,7 @@ func New(cfg Config) (*Client, error) {
 		security: cfg.Security.WithoutSecrets(),
 		observe:  cfg.Observe,
 
+		onFailure:   cfg.OnFailure,
 		allowKafka3: cfg.AllowKafka3,
 	}
 	c.servers.Store(addresses)
@@ -112,6 +121,9 @@ func New(cfg Config) (*Client, error) {
 		kgo.RequestTimeoutOverhead(c.timeout / 3),
 		// Client telemetry (KIP-714) would send additional requests.
 		kgo.DisableClientMetrics(),
+	}
+	if cfg.Hosts != nil {
+		c.kgoOptions = append(c.kgoOptions, kgo.ConnIdleTimeout(idleTimeoutWithHosts))
 	}
 	if err := c.configureSecurity(cfg.Security, cfg.Hosts); err != nil {
 		return nil, fmt.Errorf("creating a kafka client for %s: %w", c.clusterLabel(), err)
