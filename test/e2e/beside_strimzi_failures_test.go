@@ -140,13 +140,13 @@ func (b *beside) reportsOffline(partition string, broker int32) func(context.Con
 	}
 }
 
-// restartWithoutHealth restarts Sluice and deletes its health report, so that any later report comes from a new observation.
+// restartWithoutHealth deletes the health report and restarts Sluice, so that any later report comes from a new observation.
 func (b *beside) restartWithoutHealth() {
 	b.t.Helper()
-	b.strimzi.restartSluice(b.t)
 	if err := b.client.Delete(b.t.Context(), healthMap()); client.IgnoreNotFound(err) != nil {
 		b.t.Fatal(err)
 	}
+	b.strimzi.restartSluice(b.t)
 }
 
 // brokerDoesNotStart calls meanwhile when the restarted Sluice has reported the offline partitions.
@@ -155,9 +155,9 @@ func (b *beside) brokerDoesNotStart(meanwhile func()) {
 		Conditions: []string{"NotReady=True FatalProblem"}, ClusterID: true, KafkaVersion: true, NodePools: true, Current: true,
 	})
 	b.spreadBulk()
-	b.strimzi.stopBroker(b.t, 1)
+	b.strimzi.breakBroker(b.t)
 	defer func() {
-		b.strimzi.startBroker(b.t, 1)
+		b.strimzi.repairBroker(b.t)
 		b.await(3*time.Minute, b.isReady)
 	}()
 	b.await(2*time.Minute, failed)

@@ -34,9 +34,9 @@ type strimziOperator interface {
 	hold(t *testing.T)
 	// release lets it reconcile again.
 	release(t *testing.T)
-	// stopBroker stops a broker of the pool "brokers", and keeps it from starting until startBroker is called.
-	stopBroker(t *testing.T, id int32)
-	startBroker(t *testing.T, id int32)
+	// breakBroker stops broker 1 of createFailingCluster, and keeps it from starting until repairBroker is called.
+	breakBroker(t *testing.T)
+	repairBroker(t *testing.T)
 	// restartSluice restarts Sluice's operator, which runs in pods beside the real Strimzi, and as a process beside the simulated one.
 	restartSluice(t *testing.T)
 }

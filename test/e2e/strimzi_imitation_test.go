@@ -112,16 +112,16 @@ func (imitation) adapt(o *unstructured.Unstructured) {
 func (s imitation) hold(*testing.T)    { s.Hold(true) }
 func (s imitation) release(*testing.T) { s.Hold(false) }
 
-func (s imitation) stopBroker(t *testing.T, id int32) {
+func (s imitation) breakBroker(t *testing.T) {
 	t.Helper()
-	if err := s.StopBroker(t.Context(), id); err != nil {
+	if err := s.StopBroker(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (s imitation) startBroker(t *testing.T, id int32) {
+func (s imitation) repairBroker(t *testing.T) {
 	t.Helper()
-	if err := s.StartBroker(t.Context(), id); err != nil {
+	if err := s.StartBroker(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -217,18 +217,15 @@ func (s realStrimzi) release(t *testing.T) {
 	s.scaleOperator(t, 1)
 }
 
-func (s realStrimzi) stopBroker(t *testing.T, id int32) {
-	t.Helper()
-	if err := s.c.nodes.Hold(t.Context(), brokerPod(id)); err != nil {
-		t.Fatal(err)
-	}
-}
+// breakBroker has Strimzi restart the broker with a flag that the JVM refuses. The reconciliation then fails after one operation
+// timeout. For a broker that it has not restarted itself, Strimzi tries again for many minutes before it gives up.
+func (s realStrimzi) breakBroker(t *testing.T) { s.setUnknownFlag(t, "true") }
 
-func (s realStrimzi) startBroker(t *testing.T, id int32) {
+func (s realStrimzi) repairBroker(t *testing.T) { s.setUnknownFlag(t, nil) }
+
+func (s realStrimzi) setUnknownFlag(t *testing.T, value any) {
 	t.Helper()
-	if err := s.c.nodes.Release(t.Context(), brokerPod(id)); err != nil {
-		t.Fatal(err)
-	}
+	s.c.in(t).patchPool("brokers", map[string]any{"spec": map[string]any{"jvmOptions": map[string]any{"-XX": map[string]any{"NoSuchFlag": value}}}})
 }
 
 func (s realStrimzi) restartSluice(t *testing.T) {
