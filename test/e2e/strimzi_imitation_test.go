@@ -29,17 +29,12 @@ func TestScalingAndRebalancingWorkBesideASimulatedStrimzi(t *testing.T) {
 	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
 }
 
-// TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails drains a broker and observes the health without listeners in the status.
+// TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails observes the health and drains a broker while the status has no listeners.
 func TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails(t *testing.T) {
-	c, s := startImitation(t)
-	createFailingCluster(c, s).play("unsupported version", (*beside).unsupportedVersion)
-}
-
-// TestHealthIsObservedWhileASimulatedStrimziFailsOrIsPaused plays the scenes that mostly wait for the next health check.
-func TestHealthIsObservedWhileASimulatedStrimziFailsOrIsPaused(t *testing.T) {
 	c, s := startImitation(t)
 	b := createFailingCluster(c, s)
 	b.play("broker down", func(b *beside) { b.brokerDoesNotStart(func() {}) })
+	b.play("unsupported version", (*beside).unsupportedVersion)
 	b.play("paused", (*beside).pausedReconciliation)
 }
 
