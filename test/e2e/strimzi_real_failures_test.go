@@ -90,22 +90,25 @@ func (b *beside) scrapeSluice() *monitoring {
 	return m
 }
 
-// newCAKeyAndPassword restarts Sluice before the replacements, because a restart after them would hide a stale connection. The
-// rebalance copies a partition that takes almost seven minutes with the throttle, so it lasts until the scene raises the throttle.
+// newCAKeyAndPassword fills a third broker with 400 MB, which takes almost seven minutes unless the scene raises the throttle. It
+// restarts Sluice before the replacements, because a restart after them would hide a stale connection.
 func (b *beside) newCAKeyAndPassword() {
-	b.createTopic("large", 2, 1)
-	b.putOn("large", []int32{0}, []int32{0})
-	for range 8 {
-		b.fill("large", 2, 50_000_000)
+	// Strimzi does not restart a broker that has the only in-sync replica of a partition that is being moved.
+	b.deleteTopics("bulk")
+	b.createTopic("large", 3, 2)
+	for range 4 {
+		b.fill("large", 3, 50_000_000)
 	}
 	b.annotateKafka(apiv1.AnnotationReplicationThrottle, "1MB")
-	b.annotateKafka(apiv1.AnnotationRebalanceRequest, "full")
-	b.await(2*time.Minute, b.stateIs("ProposalReady"))
-	b.annotateKafka(apiv1.AnnotationRebalanceApprove, b.mustProgress("proposalId"))
+	b.scale("brokers", 2)
 	isCopying := func(ctx context.Context) error {
-		return errors.Join(b.stateIs("Rebalancing")(ctx), b.isCopiedThrottled(ctx, "large", 0))
+		if b.isCopiedThrottled(ctx, "large", 0) == nil {
+			return nil
+		}
+		return b.isCopiedThrottled(ctx, "large", 1)
 	}
-	b.await(2*time.Minute, isCopying)
+	b.await(3*time.Minute, b.stateIs("FillingBrokers"))
+	b.await(time.Minute, isCopying)
 	b.strimzi.restartSluice(b.t)
 	// Only a process that has taken the rebalance up can have a connection that goes stale.
 	reported := b.mustProgress("message")
@@ -118,16 +121,16 @@ func (b *beside) newCAKeyAndPassword() {
 
 	b.replacePassword("sluice")
 	b.replaceCAKey()
-	if state := b.mustProgress("state"); state == "Ready" {
+	if b.mustProgress("knownBrokers") != "0,1" {
 		b.t.Fatal("the rebalance ended before the brokers had their new certificates")
 	}
 	b.annotateKafka(apiv1.AnnotationReplicationThrottle, "50MB")
-	b.await(2*time.Minute, b.stateIs("Ready"))
+	b.await(2*time.Minute, b.sluiceKnows(0, 1, 2))
 
 	// Strimzi may restart the brokers once more, when it removes the old CA.
 	b.awaitStrimzi()
 	b.connectAsAdmin()
-	b.holdsSomeOf("large", 0, 1)
+	b.hasItsShare(2)
 	b.nothingIsThrottled()
 	b.await(time.Minute, b.reportsHealthy)
 }
