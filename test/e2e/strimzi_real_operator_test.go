@@ -217,6 +217,22 @@ func (s realStrimzi) release(t *testing.T) {
 	s.scaleOperator(t, 1)
 }
 
+// breakBroker has Strimzi restart the broker with a flag that the JVM refuses. The reconciliation then fails after one operation
+// timeout. For a broker that it has not restarted itself, Strimzi tries again for many minutes before it gives up.
+func (s realStrimzi) breakBroker(t *testing.T) { s.setUnknownFlag(t, "true") }
+
+func (s realStrimzi) repairBroker(t *testing.T) { s.setUnknownFlag(t, nil) }
+
+func (s realStrimzi) setUnknownFlag(t *testing.T, value any) {
+	t.Helper()
+	s.c.in(t).patchPool("brokers", map[string]any{"spec": map[string]any{"jvmOptions": map[string]any{"-XX": map[string]any{"NoSuchFlag": value}}}})
+}
+
+func (s realStrimzi) restartSluice(t *testing.T) {
+	t.Helper()
+	s.c.in(t).restartSluice()
+}
+
 func (s realStrimzi) scaleOperator(t *testing.T, replicas int) {
 	t.Helper()
 	cmd := kubectl(t, s.c.plane, "scale", "deployment", "strimzi-cluster-operator", "-n", strimziNamespace, "--replicas="+strconv.Itoa(replicas))
