@@ -13,7 +13,6 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -29,7 +28,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
-	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 	"github.com/sluice-kafka/sluice/internal/kube/reach"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
@@ -56,7 +54,7 @@ type shared struct {
 
 // Add registers the controllers that opts name.
 func Add(mgr ctrl.Manager, opts options.Operator) error {
-	mgr = listLimitingManager{mgr}
+	mgr = limit(mgr)
 	// Only the rebalance controller's permissions include writing ConfigMaps beside a Kafka that Strimzi runs.
 	mayStoreCAs := slices.Contains(opts.Controllers, options.ControllerRebalance)
 	common := shared{locks: &moves.Locks{}, finder: reach.NewFinder(mgr.GetAPIReader(), mgr.GetClient(), mayStoreCAs)}
@@ -76,15 +74,6 @@ func Add(mgr ctrl.Manager, opts options.Operator) error {
 		}
 	}
 	return nil
-}
-
-// listLimitingManager is a manager whose API reader limits the size of lists that select by labels. Anyone can give large
-// objects Sluice's labels, and package labelled keeps such objects from filling the operator's memory.
-type listLimitingManager struct{ ctrl.Manager }
-
-// GetAPIReader implements ctrl.Manager.
-func (m listLimitingManager) GetAPIReader() client.Reader {
-	return labelled.Limit(m.Manager.GetAPIReader())
 }
 
 // Watched returns the namespaces that the operator watches, in the form that a controller-runtime cache takes. It returns nil

@@ -52,7 +52,7 @@ kind: Kafka
 metadata:
   name: kafka
   namespace: {{.Namespace}}
-  annotations: {sluice.dev/rebalance: "true"}
+  annotations: {sluice.dev/rebalance: "true", sluice.dev/topics: "true"}
 spec:
   kafka:
     listeners: [{name: plain, port: 9092, type: internal, tls: false}]

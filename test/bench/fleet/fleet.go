@@ -89,7 +89,7 @@ func (f *fleet) create(ctx context.Context) error {
 	if _, err := f.restart(ctx); err != nil {
 		return err
 	}
-	if err := f.handOverTopics(ctx); err != nil {
+	if err := f.awaitTopics(ctx); err != nil {
 		return err
 	}
 	return f.awaitAllHealthy(ctx)
@@ -252,16 +252,11 @@ func (f *fleet) addKafkaTopics(ctx context.Context, count int) error {
 	})
 }
 
-// handOverTopics annotates the Kafkas, and waits until their KafkaTopics are ready. It does that for a few clusters at a time,
-// because the status writes of all clusters at once would overload an API server that shares two cores.
-func (f *fleet) handOverTopics(ctx context.Context) error {
+// awaitTopics waits until all KafkaTopics are ready.
+func (f *fleet) awaitTopics(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
-	patch := mergePatch(`{"metadata":{"annotations":{%q:"true"}}}`, apiv1.AnnotationSluiceTopics)
 	return forEach(ctx, f.clusters, func(ctx context.Context, k *fakeKafka) error {
-		if err := retryAdmission(func() error { return f.kube.Patch(ctx, k.resource(), patch) }); err != nil {
-			return err
-		}
 		err := wait.PollUntilContextCancel(ctx, 500*time.Millisecond, false, func(ctx context.Context) (bool, error) {
 			var topics apiv1.KafkaTopicList
 			err := f.kube.List(ctx, &topics, client.InNamespace(k.namespace))

@@ -46,7 +46,7 @@ func measureSizing(ctx context.Context, o options, abort context.CancelCauseFunc
 			if _, err := f.restart(ctx); err != nil {
 				return err
 			}
-			return f.handOverTopics(ctx)
+			return f.awaitTopics(ctx)
 		}, false, &base},
 		{fmt.Sprintf("%d clusters of %d partitions", baseClusters, largeTopics*largePartitions), func() error {
 			f.setTopics(largeTopics, largePartitions)
@@ -55,10 +55,10 @@ func measureSizing(ctx context.Context, o options, abort context.CancelCauseFunc
 		{"the same with " + apiv1.AnnotationTraffic, func() error { return f.setTraffic(ctx, true) }, true, &withTraffic},
 		{fmt.Sprintf("%d small clusters", f.size), func() error {
 			f.setTopics(sizingTopics, partitionsPerTopic)
-			return errors.Join(f.setTraffic(ctx, false), f.addClusters(ctx, f.size), f.handOverTopics(ctx))
+			return errors.Join(f.setTraffic(ctx, false), f.addClusters(ctx, f.size), f.awaitTopics(ctx))
 		}, false, &withClusters},
 		{fmt.Sprintf("the same with %d KafkaTopics", f.size*sizingTopics), func() error {
-			return errors.Join(f.addKafkaTopics(ctx, sizingTopics), f.handOverTopics(ctx))
+			return errors.Join(f.addKafkaTopics(ctx, sizingTopics), f.awaitTopics(ctx))
 		}, false, &withTopics},
 	} {
 		if err = step.change(); err == nil {
