@@ -12,7 +12,7 @@ import (
 
 // maxConcurrentReads limits the controllers' reads from the API server. All clusters are reconciled at once, and hundreds of
 // pending reads would delay the renewal of the operator's Lease. A Kafka that hangs holds up no read.
-const maxConcurrentReads = 32
+const maxConcurrentReads = 128
 
 // limitedManager is a manager whose API reader limits the number of concurrent reads, and the size of lists that select by
 // labels. Anyone can give large objects Sluice's labels, and package labelled keeps such objects from filling the operator's memory.
