@@ -116,10 +116,11 @@ func TestExternalClusterWithSkipClusterConfigReviewReadsNoBrokerConfigs(t *testi
 func TestAutoCreationCheckIsSkippedSilentlyWhenKafkaHidesBrokerConfigs(t *testing.T) {
 	e := newConnectedEnv(t)
 	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
-	e.reviewing()
+	again := e.reviewing()
+	again() // only the first pause is shorter than ReviewInterval
 	e.clock.Step(ReviewInterval - 1)
 	e.Await("the next review", e.clock.HasWaiters)
-	if calls, events := e.kafka.Calls(), e.TakeEvents(); len(calls) != 1 || len(events) > 0 {
+	if calls, events := e.kafka.Calls(), e.TakeEvents(); len(calls) != 2 || len(events) > 0 {
 		t.Errorf("calls %v, events %v", calls, events)
 	}
 }
