@@ -348,13 +348,15 @@ test-gitops: build previous ## Follow the GitOps guide with the real Argo CD and
 	go test -tags gitops ./test/e2e -v -count=1 $(TEST_FLAGS) -run '$(or $(SCENES),^TestGitOps)' $(KEEP_LOGS)
 
 .PHONY: test-protection
-test-protection: test-assets ## Search for steps that delete records, and make mistakes with Helm 3 and 4; needs micromamba; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
+test-protection: test-assets ## Search for steps that delete records and for refused releases, and upgrade, roll back and make mistakes with Helm 3 and 4; needs micromamba; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
 	go test ./test/sequences -v -count=1 $(LIMIT) -sequences 10000
 	go test ./test/sequences/paired -v -count=1 $(LIMIT) -stories 10000
+	go test ./test/sequences/releases -v -count=1 $(LIMIT) -releases 10000
 	go test -tags strimzi ./test/integration -v -count=1 $(LIMIT) $(KEEP_LOGS) -sequences 100 \
 	  -run '^TestProtectedTopicLosesNoRecords(OnAReal$(if $(STRIMZI_HOME),|BesideStrimzi))' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
 	go test -tags strimzi ./test/e2e -v -count=1 $(LIMIT) $(KEEP_LOGS) -helm3 \
 	  -run '^TestMistakesLoseNoRecords(InAClusterRunBySluice$(if $(STRIMZI_HOME),|BesideStrimzi))' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
+	go test -tags strimzi ./test/e2e -v -count=1 $(LIMIT) $(KEEP_LOGS) -helm3 -run '^TestHelmReleases'
 
 # Each seed runs up to seven Kafka nodes, and three seeds run at a time.
 .PHONY: test-gate

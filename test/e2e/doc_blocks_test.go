@@ -52,7 +52,7 @@ func parseBlocks(page string) ([]block, error) {
 		switch language {
 		case "sh":
 			blocks, afterCommands = append(blocks, block{line: line, script: body, mark: mark}), at[1]
-		case "text", "yaml", "json", "promql", "mermaid":
+		case "text", "yaml", "json", "hcl", "promql", "mermaid":
 			if language == "text" && afterCommands > 0 && strings.TrimSpace(page[afterCommands:at[0]]) == "" {
 				blocks[len(blocks)-1].shown = body
 			} else if found := commandLine.FindString(body); found != "" && (language != "yaml" || mark != markWorkflow) {

@@ -107,6 +107,7 @@ var (
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
 		{path: "docs/guides/data-loss.md"},
+		{path: "docs/guides/helm-terraform.md", before: shopRelease, after: "helm uninstall shop -n kafka --wait"},
 		{path: "docs/guides/deleting-clusters.md"},
 		// Later pages leave two brokers, which are too few for the exported topic.
 		{path: "docs/guides/export.md", after: `
@@ -170,6 +171,23 @@ var (
 			test -z "$(kubectl get pods,configmaps -n kafka -l app.kubernetes.io/managed-by=strimzi-cluster-operator -o name)"`},
 	}
 )
+
+// shopRelease installs a chart with one topic, and prepares its next version, which adds partitions.
+const shopRelease = `
+mkdir -p chart/templates kafka
+echo '{apiVersion: v2, name: shop, version: 1.0.0}' > chart/Chart.yaml
+echo 'partitions: 3' > chart/values.yaml
+cat > chart/templates/carts.yaml <<END
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata: {name: carts, namespace: kafka, labels: {strimzi.io/cluster: my-cluster}}
+spec:
+  partitions: {{ .Values.partitions }}
+END
+helm install shop ./chart -n kafka
+cp -r chart previous-chart
+echo 'partitions: 6' > chart/values.yaml
+helm template shop ./chart > kafka/carts.yaml`
 
 // strimziChart stands in for Strimzi's chart. It has only the kind StrimziPodSet, without its schema.
 const strimziChart = `

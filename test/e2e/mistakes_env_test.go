@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-var withHelm3 = flag.Bool("helm3", false, "also make the mistakes with Helm 3, which needs micromamba")
+var withHelm3 = flag.Bool("helm3", false, "also play the scenes that use Helm with Helm 3, which needs micromamba")
 
 func init() {
 	preparations = append(preparations, func(ctx context.Context) (err error) {
