@@ -3,10 +3,13 @@ package webhooks
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
@@ -15,7 +18,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/deletionhold"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation"
-	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
@@ -54,10 +56,26 @@ func (v validator) validateChange(ctx context.Context, object, old validation.Ob
 		return rule.Result{}, err
 	}
 	related.ExternalClusters = v.externalClusters
-	if stored, _ := old.(*apiv1.KafkaNodePool); stored != nil && protection.Protected(related.Kafka) && nodepool.RemovesVolumes(object.(*apiv1.KafkaNodePool), stored) {
-		related.PVCs = v.pvcsIn(ctx, stored.Namespace)
+	if stored, _ := old.(*apiv1.KafkaNodePool); stored != nil && !reflect.DeepEqual(stored.Spec.Storage, object.(*apiv1.KafkaNodePool).Spec.Storage) {
+		v.addPVCsOf(ctx, stored, &related)
 	}
 	return validation.Validate(object, old, related, v.ruleOptionsFor(ctx, object)), nil
+}
+
+// addPVCsOf adds the PVCs of a pool's cluster to related, if they can be read.
+func (v validator) addPVCsOf(ctx context.Context, pool *apiv1.KafkaNodePool, related *rule.Related) {
+	ctx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
+	defer cancel()
+	var found corev1.PersistentVolumeClaimList
+	ofCluster := client.MatchingLabels{apiv1.LabelCluster: pool.Labels[apiv1.LabelCluster]}
+	if v.pvcsUnreadable || v.apiServer == nil || v.apiServer.List(ctx, &found, client.InNamespace(pool.Namespace), ofCluster) != nil {
+		return
+	}
+	related.PVCs, related.PVCsByName = map[string][]metav1.PartialObjectMetadata{pool.Namespace: nil}, map[string]*corev1.PersistentVolumeClaim{}
+	for _, pvc := range found.Items {
+		related.PVCs[pool.Namespace] = append(related.PVCs[pool.Namespace], metav1.PartialObjectMetadata{ObjectMeta: pvc.ObjectMeta})
+		related.PVCsByName[pvc.Name] = &pvc
+	}
 }
 
 // handler answers the admission requests for one Kubernetes kind: it decodes the object and validates it. Dry runs get the same

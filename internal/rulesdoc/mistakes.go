@@ -68,7 +68,7 @@ This page lists mistakes that people have made in Strimzi resources, and the mes
 ` + "`kubectl apply`" + ` or [` + "`sluice validate`" + `](../guides/validate.md). For the complete list of checks, see [Admission rules](rules.md).
 
 Messages that end in ` + "`[manifest-…]`" + ` come only from ` + "`sluice validate`" + `, because the API server rejects those manifests itself.
-During an apply, rules whose names begin with ` + "`join-`" + ` warn instead of refusing until the Kafka is ready.
+During an apply, most rules whose names begin with ` + "`join-`" + ` [only warn](releases.md).
 
 | Resource | Mistake | Message |
 | --- | --- | --- |

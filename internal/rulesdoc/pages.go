@@ -57,7 +57,7 @@ Unless its section says otherwise, a rule applies to all clusters, and ` + "`slu
 Some rules apply only to [clusters that Sluice runs](../guides/clusters.md), for example because they need to know which replicas each broker holds.
 A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
 
-Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules warn instead of refusing until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
+Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. They are errors in ` + "`sluice validate`" + `, but admission [mostly warns](releases.md), because the other resource may follow.
 
 With Strimzi's CRDs, the API server drops unknown fields before Sluice receives the resource. ` + "`kubectl`" + ` rejects such fields itself, but other
 tools only print a warning. Use ` + "`sluice validate`" + ` to find them.

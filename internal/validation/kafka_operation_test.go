@@ -209,7 +209,7 @@ func TestReplicationFactorAboveTheNumberOfBrokersIsReported(t *testing.T) {
 		"only controllers yet":           {pools: pools(pool("c", 3, roles("controller"))), want: []string{"warn join-role-missing spec"}},
 		"enough brokers":                 {pools: pools(pool("a", 2), pool("b", 1, roles("broker", "controller")))},
 		"too few yet":                    {pools: pools(pool("a", 2, both)), want: []string{"warn " + option}},
-		"too few, though all is settled": {old: kafka(settled), pools: pools(pool("a", 2)), want: []string{"refuse " + option}},
+		"too few, though all is settled": {old: kafka(settled), pools: pools(pool("a", 2)), want: []string{"warn " + option}},
 		"one pool does not say":          {pools: pools(pool("a", 2, both), unsaid)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -223,9 +223,9 @@ func TestReplicationFactorAboveTheNumberOfBrokersIsReported(t *testing.T) {
 		kafka     *apiv1.Kafka
 		want      []string
 	}{
-		"a pool shrinks below it":      {old: pool("a", 3), pool: pool("a", 2), kafka: settledThree, want: []string{"refuse join-replication-factor spec.replicas"}},
+		"a pool shrinks below it":      {old: pool("a", 3), pool: pool("a", 2), kafka: settledThree, want: []string{"warn join-replication-factor spec.replicas"}},
 		"while its Kafka is not ready": {old: pool("a", 3), pool: pool("a", 2), kafka: three, want: []string{"warn join-replication-factor spec.replicas"}},
-		"and below what was too few":   {old: pool("a", 2), pool: pool("a", 1), kafka: settledThree, want: []string{"refuse join-replication-factor spec.replicas"}},
+		"and below what was too few":   {old: pool("a", 2), pool: pool("a", 1), kafka: settledThree, want: []string{"warn join-replication-factor spec.replicas"}},
 		"a pool grows, not enough":     {old: pool("a", 1), pool: pool("a", 2), kafka: settledThree},
 		"a pool changes otherwise":     {old: pool("a", 2), pool: pool("a", 2, jbod("0:1Gi")), kafka: settledThree},
 		"the first pool is small":      {pool: pool("a", 2), kafka: three, want: []string{"warn join-replication-factor spec.replicas"}},

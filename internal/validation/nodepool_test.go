@@ -273,7 +273,7 @@ func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 			old: five, pool: pool("a", 2), seen: observe(3, 0, 1, 2, 3, 4), want: []string{neverEnds},
 			text: []string{"only 2 brokers would remain", `topic "orders" has replication factor 3`, "keep 3 or more"},
 		},
-		"no broker at all": {old: five, pool: pool("a", 0), seen: observe(1, 0, 1, 2, 3, 4), want: []string{neverEnds}},
+		"no broker at all": {old: five, pool: pool("a", 0), seen: observe(1, 0, 1, 2, 3, 4), want: []string{scaleDown, "warn pool-scale-down-never-ends spec.replicas"}},
 		"another pool has enough": {
 			old: five, pool: pool("a", 2), others: []apiv1.KafkaNodePool{*pool("b", 1, nodeIDs(5))}, seen: observe(3, 0, 1, 2, 3, 4, 5), want: []string{scaleDown},
 		},
@@ -300,7 +300,7 @@ func TestScaleDownGetsAWarningOrARefusalWhenItRemovesBrokers(t *testing.T) {
 		},
 		"and too few are left": {
 			old: pool("a", 3, nodeIDs(0, 1, 2), roles("broker", "controller")), pool: pool("a", 3, roles("controller")), seen: observe(2, 0, 1, 2, 3),
-			want: []string{"refuse pool-scale-down-never-ends spec.roles"},
+			want: []string{"warn pool-broker-role-removed spec.roles", "warn pool-scale-down-never-ends spec.roles"},
 		},
 		"controllers alone are no brokers": {
 			old: pool("c", 3, roles("controller"), nodeIDs(5, 6, 7)), pool: pool("c", 1, roles("controller")), seen: observe(3, 0, 1, 2),

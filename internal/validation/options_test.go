@@ -53,7 +53,7 @@ func TestInvalidAndUnknownTopicConfigsAreReported(t *testing.T) {
 		"blanks around a name stay":                {topic: topic(option(" retention.ms", "7")), want: unknown(" retention.ms"), text: "write retention.ms"},
 		"a broker's name":                          {topic: topic(option("log.retention.ms", "7")), want: unknown("log.retention.ms"), text: "write retention.ms"},
 		"a broker's name of the cleaner":           {topic: topic(option("log.cleaner.delete.retention.ms", "7")), want: unknown("log.cleaner.delete.retention.ms"), text: "write delete.retention.ms"},
-		"an option of another version":             {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.2", want: rejected("remote.copy.lag.ms"), text: "only Kafka 4.4.0 has"},
+		"an option of another version":             {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.2", want: unknown("remote.copy.lag.ms"), text: "only Kafka 4.4.0 has"},
 		"an option of some version":                {topic: topic(option("remote.copy.lag.ms", "7"))},
 		"a later patch may have it":                {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.3"},
 		"what an unknown version has nobody knows": {topic: topic(option("retention.hours", "7")), version: "5.0.0"},

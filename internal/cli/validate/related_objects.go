@@ -171,7 +171,7 @@ func (l *relatedLookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafk
 // checkedManifest is the Kafka or another object of its cluster, such as a pool. A folder with a Kafka is assumed to contain all
 // of its pools, unless it is ambiguous which pools those are.
 func (l *relatedLookup) poolsAndFacts(kafka objectKey, checkedManifest *manifest) rule.Related {
-	related := rule.Related{OutsideOfAdmission: true}
+	var related rule.Related
 	ambiguousBefore := len(l.ambiguousKeys)
 	pools, mayHaveMore := l.pools(kafka)
 	checkedLookup := &relatedLookup{set: l.set, subject: checkedManifest}

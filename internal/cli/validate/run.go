@@ -257,6 +257,7 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 	// The error can be ignored, because relatedLookup works in memory and never fails. Unreadable files have been reported
 	// already.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
+	related.OutsideOfAdmission = true
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(schemaFindings)
 	if m.file != "" {
 		result = allowEmptyConfigs(result).With(checkGitOpsAnnotations(m, object, related))

@@ -108,13 +108,8 @@ var rules = []rule.Rule[input]{
 }
 
 // Validate returns the findings for a Kafka; old is nil on creation.
-//
-// The rules that compare the Kafka with its node pools refuse a fault once all pools are expected to exist: after the operator
-// has reconciled the stored Kafka (rule.IsKafkaReconciled), or if the Kafka and its pools come from the same manifests. Until
-// then, these rules warn instead of refusing, because the user may still apply more pools.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
-	allPoolsApplied := rule.IsKafkaReconciled(old) || related.FromSameManifests
-	isUpdate := old != nil
+	stored, isUpdate := old, old != nil
 	newFaults := rule.FindNewFaults(kafka, old, isUpdate, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		in := newInput(kafka, related, opts)
 		in.old = old
@@ -122,7 +117,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 		found = append(found, checkNodeTemplate(in)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
-		return rule.DowngradeCrossObjectRefusals(found, allPoolsApplied)
+		return rule.DowngradeCrossObjectRefusals(found, &related, stored)
 	})
 	return newFaults.With(checkEffectOnTopics(kafka, old, related, opts))
 }

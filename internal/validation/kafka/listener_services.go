@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -62,6 +63,7 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 			break
 		}
 		review := brokerpod.ReviewListener(k, l, brokers)
+		dropUncertainIDs(&review, k, pools, related)
 		if len(poolBrokers) == 0 {
 			review.MissingAnnotations = nil // the warning would name placeholder brokers, which may not exist
 		}
@@ -72,6 +74,24 @@ func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related
 		found = append(found, warningsFromReview(k, l.Name, listenersPath().Index(i).Child("configuration"), review)...)
 	}
 	return found
+}
+
+// dropUncertainIDs removes from a review what further pools of a new cluster can disprove. An unused entry may be for a pool of
+// brokers that follows, and a pool of controllers that follows may take the IDs that were predicted for brokers.
+func dropUncertainIDs(review *brokerpod.ListenerReview, k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) {
+	if related.OutsideOfAdmission || related.HasAllPools || len(k.Status.Listeners) > 0 || len(review.UnknownBrokerIDs) == 0 {
+		return
+	}
+	var controllers int64
+	for _, p := range pools {
+		if n, _ := nodepool.DesiredReplicas(p); nodepool.IsController(p) {
+			controllers += n
+		}
+	}
+	const usualControllers = 3
+	if review.UnknownBrokerIDs = nil; controllers < usualControllers {
+		review.MissingAnnotations, review.OnlyBootstrap = nil, nil
+	}
 }
 
 func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) (brokers []brokerpod.Broker) {
@@ -164,7 +184,8 @@ func warningsFromReview(k *apiv1.Kafka, listener string, path *field.Path, revie
 			words.List(review.Conflicts, 1), precedence)
 	}
 	if len(review.UnknownBrokerIDs) > 0 {
-		warn(path.Child("brokers"), "unknown", review.UnknownBrokerIDs, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
+		// The value is only the highest ID, so that a scale-up that uses some of the entries does not repeat the warning.
+		warn(path.Child("brokers"), "unknown", slices.Max(review.UnknownBrokerIDs), "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
 			words.NounWithNames("ID", review.UnknownBrokerIDs, words.DefaultListLimit), apiv1.AnnotationNextNodeIDs)
 	}
 	if len(review.Repeated) > 0 {

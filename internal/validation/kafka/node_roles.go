@@ -42,8 +42,6 @@ func checkRoleMissing(in input) []rule.Finding {
 		if role == apiv1.RoleBroker && in.kafka.HandedOver() && len(rolePools) > 0 || slices.ContainsFunc(rolePools, hasNodes) {
 			continue
 		}
-		// The missing pool may still be applied, so the caller turns this refusal into a warning until the Kafka is
-		// reconciled.
 		f := rule.Finding{
 			Severity: rule.Refuse, DependsOnOtherObject: true, Path: field.NewPath("spec"), DedupKey: role,
 			Message: fmt.Sprintf("the cluster needs a node pool with the role %s: add it to spec.roles of a pool, or apply another pool", role),

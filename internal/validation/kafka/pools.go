@@ -37,7 +37,7 @@ func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
 		})
 	}
 	for i := range found {
-		found[i].DependsOnOtherObject = true // the caller then only warns while more node pools may still be applied
+		found[i].DependsOnOtherObject = true
 	}
 	return found
 }

@@ -90,7 +90,6 @@ func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, fa
 			continue
 		}
 		f := describe(option.name, factor)
-		// More node pools may still be applied, so the caller turns a refusal into a warning until the Kafka is reconciled.
 		f.Severity, f.DependsOnOtherObject, f.DedupKey = option.severity(k), true, option.name
 		found = append(found, f)
 	}

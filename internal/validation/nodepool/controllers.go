@@ -89,8 +89,8 @@ func checkControllersChanged(in input) []rule.Finding {
 		// While a cluster is being set up, its first pool of controllers may be applied after the Kafka already has a cluster
 		// ID. That pool must not be refused. With this flag, the finding is only a warning until the operator has reconciled
 		// the Kafka.
-		DependsOnOtherObject: in.old == nil && !in.anotherPoolHasControllers(),
-		Message:              "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
+		DependsOnOtherObject: in.old == nil && !in.anotherPoolHasControllers(), HarmsAtOnce: true,
+		Message: "the controllers of a running cluster cannot change, and this pool " + in.explainHowToKeepControllers(desired, current),
 	}
 	if in.old != nil && nodepool.IsController(in.old) != nodepool.IsController(in.pool) {
 		f.Path, f.Value = field.NewPath("spec", "roles"), strings.Join(in.pool.Spec.Roles, ",")
@@ -132,7 +132,8 @@ func checkEvenControllerCount(in input) []rule.Finding {
 		}
 		total += min(n, nodepool.MaxNodes)
 	}
-	if total == 0 || total%2 == 1 {
+	// With one controller in each of three pools, the second pool makes the number even for a moment.
+	if own, _ := controllersInSpec(in.pool); total == 0 || total%2 == 1 || total == 2 && own == 1 && in.morePoolsMayFollow() {
 		return nil
 	}
 	return []rule.Finding{{

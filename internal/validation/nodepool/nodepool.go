@@ -58,11 +58,8 @@ var rules = []rule.Rule[input]{
 	listenerServices,
 }
 
-// Validate returns the findings for a node pool; old is nil on creation. Rules that compare the pool with its Kafka refuse only
-// if the Kafka has been reconciled (see rule.IsKafkaReconciled), or if both come from the same manifests. Otherwise they warn, because a
-// matching change of the other resource may still follow.
+// Validate returns the findings for a node pool; old is nil on creation.
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
-	allObjectsApplied := rule.IsKafkaReconciled(related.Kafka) || related.FromSameManifests
 	// FindNewFaults returns only the faults that the old pool did not have, so that an existing fault never blocks an unrelated
 	// change. It calls the function with (pool, old). If its third argument says that this is an update, it also calls the
 	// function with (old, old) to find the existing faults.
@@ -74,7 +71,7 @@ func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Op
 		found = append(found, checkNodeTemplate(pool, related.Kafka, opts)...)
 		found = append(found, volumes.CheckPool(pool, related)...)
 		found = append(found, pause.Check(pool.Annotations)...)
-		return rule.DowngradeCrossObjectRefusals(found, allObjectsApplied)
+		return rule.DowngradeCrossObjectRefusals(found, &related, related.Kafka)
 	})
 }
 
@@ -94,6 +91,9 @@ func (in input) poolStatus() apiv1.KafkaNodePoolStatus {
 	}
 	return in.pool.Status
 }
+
+// morePoolsMayFollow reports whether admission checks a new pool, and so may have seen only some of the pools of its release.
+func (in input) morePoolsMayFollow() bool { return in.old == nil && !in.related.OutsideOfAdmission }
 
 // wasBroker reports whether the pool had the broker role before this update.
 func (in input) wasBroker() bool {

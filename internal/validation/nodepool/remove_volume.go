@@ -34,12 +34,6 @@ func (in input) removedVolumes() (removed []volume, keptCount int) {
 	return removed, keptCount
 }
 
-// RemovesVolumes reports whether an update removes JBOD volumes, for which the rules need the PVCs of a protected Kafka.
-func RemovesVolumes(pool, old *apiv1.KafkaNodePool) bool {
-	removed, _ := input{pool: pool, old: old}.removedVolumes()
-	return len(removed) > 0
-}
-
 // whyVolumeContentsUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are
 // known, or if the pool has no nodes. A pool from a manifest file has no status that lists its nodes, so it is assumed to have
 // nodes if spec.replicas is above 0.

@@ -24,8 +24,9 @@ var replicationFactorRule = rule.Rule[input]{
 // update cannot have caused the fault, so the fault is left to the validation of the Kafka.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
-	// The brokers cannot be counted if `sluice validate` cannot read some pool, such as one in a Helm template.
-	if k == nil || in.related.HasPoolsOfUnknownContent {
+	// The brokers cannot be counted if `sluice validate` cannot read some pool, such as one in a Helm template. Nor can they
+	// while Helm creates pools, which it does concurrently.
+	if k == nil || in.related.HasPoolsOfUnknownContent || in.morePoolsMayFollow() && in.pool.Annotations["meta.helm.sh/release-name"] != "" {
 		return nil
 	}
 	brokers, ok := nodepool.DesiredBrokers(in.related.PoolsWith(in.pool))

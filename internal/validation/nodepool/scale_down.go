@@ -178,8 +178,8 @@ func skipsScaleDownCheck(k *apiv1.Kafka) bool {
 
 var scaleDownNeverEnds = rule.Rule[input]{
 	Name: "pool-scale-down-never-ends",
-	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. In a Strimzi cluster, the " +
-		"rule only warns if the pool loses all its brokers, because the pool that replaces it may follow in the same apply.",
+	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. Meanwhile, the cordoned brokers " +
+		"would prevent new topics with that factor. Admission only warns if the pool loses all its brokers, because the pool that replaces it may follow.",
 	Needs: rule.NeedsLiveClusterState,
 	Check: checkScaleDownNeverEnds,
 }
@@ -200,8 +200,10 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
 		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor (%[4]s)",
 		words.Count(remaining, "broker"), words.Quote(highest.Topic), highest.Factor, rule.FactsMayLag) + in.related.DescribeAgeOfFacts(highest.UnobservedSince)
-	// In a Strimzi cluster, only warn if the pool loses all its brokers, because a pool that replaces it may be applied next.
-	if newCount, _ := nodepool.DesiredReplicas(in.pool); in.related.SluiceClusterFacts == nil && (newCount == 0 || in.losesBrokerRole()) {
+	newCount, _ := nodepool.DesiredReplicas(in.pool)
+	mayBeReplaced := (newCount == 0 || in.losesBrokerRole()) && (in.related.SluiceClusterFacts == nil || !in.related.OutsideOfAdmission)
+	undoesScaleUp := in.scalesDown() && len(in.poolStatus().NodeIDs) > 0 && len(in.removal.removedNodeIDs) == 0
+	if mayBeReplaced || undoesScaleUp {
 		f.Severity = rule.Warn
 	}
 	return []rule.Finding{f}

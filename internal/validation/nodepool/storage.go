@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -180,67 +179,4 @@ func (in input) refuseTypeChange(storage *field.Path, element, oldType, newType 
 		f.Message = "the storage type cannot be removed: set it back to " + oldType
 	}
 	return f
-}
-
-var storageShrinks = rule.Rule[input]{
-	Name:    "pool-storage-shrinks",
-	Summary: "The size of a PVC cannot be decreased.",
-	Needs:   rule.NeedsOldObject,
-	Check:   checkStorageShrinks,
-}
-
-// checkStorageShrinks refuses a smaller size, because Kubernetes lets a PVC grow but never shrink
-// (ValidatePersistentVolumeClaimUpdate in its pkg/apis/core/validation).
-func checkStorageShrinks(in input) []rule.Finding {
-	if in.old == nil || storageType(in.old) != storageType(in.pool) {
-		return nil
-	}
-	var found []rule.Finding
-	oldVolumes := volumesByKey(volumesOf(in.old))
-	for _, v := range volumesOf(in.pool) {
-		old, ok := oldVolumes[v.key]
-		if !ok || v.Type != apiv1.StoragePersistentClaim || old.Type != v.Type {
-			continue
-		}
-		oldSize, err1 := resource.ParseQuantity(old.Size)
-		newSize, err2 := resource.ParseQuantity(v.Size)
-		if err1 != nil || err2 != nil || newSize.Cmp(oldSize) >= 0 {
-			continue
-		}
-		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Path: v.path.Child("size"), DedupKey: v.key, Value: v.Size,
-			Message: fmt.Sprintf("cannot be decreased: set %s or more; %s", old.Size, nodepool.AdviceForReplacingDisks(in.old)),
-		})
-	}
-	return found
-}
-
-var storageClassChanged = rule.Rule[input]{
-	Name: "pool-storage-class-changed",
-	Summary: "Existing PVCs keep their storage class. Strimzi ignores all storage changes to the node pool as long as the class differs. In clusters " +
-		"that Sluice runs, new nodes get the new class.",
-	Needs: rule.NeedsOldObject,
-	Check: checkStorageClassChanged,
-}
-
-// checkStorageClassChanged warns that the storage class of a PVC cannot change (ValidatePersistentVolumeClaimUpdate in
-// Kubernetes). Strimzi then keeps the entire old storage configuration, even for new nodes (StorageDiff and KafkaPool.fromCrd).
-func checkStorageClassChanged(in input) []rule.Finding {
-	if in.old == nil || storageType(in.old) != storageType(in.pool) {
-		return nil
-	}
-	message := "Strimzi ignores all storage changes of this pool while the class differs: set it back; "
-	// HandedOver means that Sluice runs the cluster instead of Strimzi.
-	if in.related.Kafka.HandedOver() {
-		message = "existing disks keep their storage class, and only new nodes get this one; "
-	}
-	message += nodepool.AdviceForReplacingDisks(in.old)
-	var found []rule.Finding
-	oldVolumes := volumesByKey(volumesOf(in.old))
-	for _, v := range volumesOf(in.pool) {
-		if old, ok := oldVolumes[v.key]; ok && v.Type == apiv1.StoragePersistentClaim && old.Type == v.Type && old.Class != v.Class {
-			found = append(found, rule.Finding{Path: v.path.Child("class"), DedupKey: v.key, Value: v.Class, Message: message})
-		}
-	}
-	return found
 }

@@ -37,9 +37,8 @@ type Finding struct {
 	// field or the change is not allowed at all, whatever the value is. It does not affect the severity.
 	ShowAsForbiddenField bool
 	// DependsOnOtherObject is true if the fault is in the combination of two objects, such as a Kafka and one of its node pools.
-	// Objects can be applied in any order, so the other object may be about to change. The function DowngradeCrossObjectRefusals
-	// therefore turns such a refusal into a warning until the operator has reconciled the Kafka.
-	DependsOnOtherObject bool
+	// HarmsAtOnce is true if even a short time in that state harms a running cluster. See DowngradeCrossObjectRefusals.
+	DependsOnOtherObject, HarmsAtOnce bool
 	// RecordLosses lists the topic config changes behind this finding that make Kafka delete records. A caller can use them to count
 	// the records that would be deleted.
 	RecordLosses []loss.Change

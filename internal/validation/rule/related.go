@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -71,8 +72,10 @@ type Related struct {
 	// PVCs has the metadata of the Kafka clusters' PVCs, by namespace. It is set for a request that may delete protected
 	// disks. A namespace is absent if its PVCs could not be read.
 	PVCs map[string][]metav1.PartialObjectMetadata
-	// OutsideOfAdmission reports that `sluice validate` runs the rules. It never reads PVCs, so it cannot predict a refusal
-	// that depends on them.
+	// PVCsByName has the cluster's whole PVCs if an update changes a pool's storage. It is nil if they were not read.
+	PVCsByName map[string]*corev1.PersistentVolumeClaim
+	// OutsideOfAdmission reports that `sluice validate` runs the rules. It sees a whole release instead of one object. It never
+	// reads PVCs, so it cannot predict a refusal that depends on them.
 	OutsideOfAdmission bool
 	// FromSameManifests reports that the Kafka and its pools come from the same set of manifests. No further pool is then expected to
 	// follow, so the rules that compare a Kafka with its pools can refuse instead of only warning.

@@ -62,6 +62,6 @@ func checkPartitionsShrink(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("spec", "partitions"), Value: strconv.FormatInt(*p, 10),
 		Message: fmt.Sprintf("partitions cannot be decreased, and the topic has %d: set %d or more, "+
-			"or create another topic", current, current),
+			"or create another topic", current, current) + rule.RollForward,
 	}}
 }

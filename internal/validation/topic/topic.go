@@ -69,6 +69,7 @@ func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Opti
 		if !effective.IsManageableByAnyOperator(topic) {
 			rule.OnlyWarn(found)
 		}
+		in.warnIfValidAfterUpgrade(found, topic)
 		return found
 	})
 	return newFaults.With(append(checkIrreversible(in), checkPolicies(in)...))

@@ -75,7 +75,7 @@ var templatedVolumeRemoved = rule.Rule[podTemplate]{
 
 // checkTemplatedVolumeRemoved refuses to remove a Kafka's templated volume while the same Kafka still mounts it. In general a
 // Kafka may mount a volume that it does not define, because a pool that is applied later can define the volume. But a mount
-// that is left over from a removed volume is certainly a mistake.
+// that is left over from a removed volume is most likely a mistake, and Strimzi would restart pods with it.
 func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	if p.oldKafka == nil || p.oldKafka.parseErr != nil || p.parseErr != nil {
 		return nil
@@ -91,7 +91,7 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	p.eachMount(func(m mount) {
 		if removedNames[m.Name] {
 			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: m.pathOfField("name"), DedupKey: m.findingElement(), Value: m.Name,
+				Severity: rule.Refuse, Path: m.pathOfField("name"), DedupKey: m.findingElement(), Value: m.Name, DependsOnOtherObject: p.runBySluice,
 				Message: fmt.Sprintf("this update removes the templated volume %s, which is still mounted here: remove the mount too", words.Quote(m.Name)),
 			})
 		}
@@ -99,11 +99,9 @@ func checkTemplatedVolumeRemoved(p podTemplate) []rule.Finding {
 	return found
 }
 
-// kafkaMountWithoutVolume, like every rule named join-..., checks a Kafka together with its node pools. These resources can be
-// applied in any order, so the findings are only warnings until the operator has reconciled the Kafka.
 var kafkaMountWithoutVolume = rule.Rule[kafkaWithPools]{
 	Name:             "join-mount-of-no-volume",
-	Summary:          "A container mounts a volume that neither the node pool nor its Kafka defines.",
+	Summary:          "A container mounts a volume that neither the node pool nor its Kafka defines. Beside Strimzi, add a volume before its mount, and remove it afterward.",
 	BlocksPodUpdates: true,
 	Check:            checkKafkaMountWithoutVolume,
 }

@@ -83,14 +83,23 @@ var examples embed.FS
 // its pools; old is nil on creation.
 func CheckKafka(kafka, old *apiv1.Kafka, related rule.Related) []rule.Finding {
 	return append(rule.Run(templateRules, templateOfKafka(kafka, old, related)),
-		rule.Run(kafkaRules, newKafkaWithPools(kafka, related))...)
+		harmfulUnderStrimzi(rule.Run(kafkaRules, newKafkaWithPools(kafka, related)), kafka)...)
 }
 
 // CheckPool returns the findings for the volumes of a node pool, alone and together
 // with its Kafka.
 func CheckPool(pool *apiv1.KafkaNodePool, related rule.Related) []rule.Finding {
 	return append(rule.Run(templateRules, templateOfPool(pool, related)),
-		rule.Run(poolRules, newPoolWithKafka(pool, related))...)
+		harmfulUnderStrimzi(rule.Run(poolRules, newPoolWithKafka(pool, related)), related.Kafka)...)
+}
+
+// harmfulUnderStrimzi marks findings about pods that Kubernetes would reject. Strimzi deletes a running pod before it learns
+// that the new pod is invalid, whereas Sluice changes no pod while such a fault exists.
+func harmfulUnderStrimzi(found []rule.Finding, kafka *apiv1.Kafka) []rule.Finding {
+	for i := range found {
+		found[i].HarmsAtOnce = !kafka.HandedOver()
+	}
+	return found
 }
 
 // Rules describes the rules of this package.
@@ -157,7 +166,11 @@ func templateOfKafka(kafka, old *apiv1.Kafka, related rule.Related) podTemplate 
 			addMountedNames(p.mountedElsewhere, c.mounts)
 		}
 	}
-	if old != nil {
+	// A volume can move to pools with their own templated volumes. join-mount-of-no-volume then checks each pool.
+	if old != nil && !slices.ContainsFunc(related.Pools, func(pool apiv1.KafkaNodePool) bool {
+		own, _ := templating.ForKafkaNode(nil, &pool)
+		return len(own.Volumes) > 0
+	}) {
 		oldKafka := parseKafka(old)
 		p.oldKafka = &oldKafka
 	}

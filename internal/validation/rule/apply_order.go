@@ -8,22 +8,23 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// A Kafka and its node pools can be applied in any order, so a fault in their combination may disappear with the next object.
-// Such faults only cause warnings until the operator has reconciled the Kafka.
-
-// DowngradeCrossObjectRefusals turns the refusals that depend on another object (Finding.DependsOnOtherObject) into warnings, in
-// place, unless allObjectsApplied is true. Callers usually get that argument from IsKafkaReconciled.
-func DowngradeCrossObjectRefusals(found []Finding, allObjectsApplied bool) []Finding {
-	if allObjectsApplied {
-		return found
-	}
-	for i := range found {
-		if found[i].DependsOnOtherObject {
+// DowngradeCrossObjectRefusals turns the refusals that depend on another object into warnings, in place, because tools apply
+// the objects of a release in any order. stored is the Kafka before the request. A refusal stays in these cases:
+//   - The Kafka and its pools come from the same manifests, so nothing follows.
+//   - The cluster is running, and `sluice validate` sees the whole release.
+//   - The cluster is running, and would be harmed before the other object follows.
+func DowngradeCrossObjectRefusals(found []Finding, related *Related, stored *apiv1.Kafka) []Finding {
+	for i, f := range found {
+		stays := related.FromSameManifests || IsKafkaReconciled(stored) && (related.OutsideOfAdmission || f.HarmsAtOnce)
+		if f.DependsOnOtherObject && !stays {
 			found[i].Severity = Warn
 		}
 	}
 	return found
 }
+
+// RollForward ends the refusal of a change that tries to undo what cannot be undone. A rollback has no way to follow other advice.
+const RollForward = "; if this is a rollback, roll forward instead"
 
 // ReadyAtGeneration reports whether the condition Ready is true for the current
 // generation of an object.
