@@ -34,7 +34,7 @@ func (c *cluster) addRebalances(r *ClusterReport) {
 				r.Moving = append(r.Moving, withProgress(item, c.configMapData(rebalance.Name)))
 			}
 		case apiv1.RebalanceProposalReady:
-			if item.Message = awaitsApprovalPrefix + item.Message; isApproved(rebalance) {
+			if item.Message = awaitsApprovalPrefix + item.Message; kafkarebalance.IsApproved(rebalance) {
 				item.Message = "the proposal is approved, but has not started yet"
 			}
 			fallthrough
@@ -54,10 +54,6 @@ func (c *cluster) addRebalances(r *ClusterReport) {
 
 const awaitsApprovalPrefix = "the proposal waits for your approval. "
 
-func isApproved(r *apiv1.KafkaRebalance) bool {
-	return r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" || r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
-}
-
 // stepsForRebalance returns the commands that get a waiting KafkaRebalance going, or nil if the user need not do anything.
 func (c *cluster) stepsForRebalance(r *apiv1.KafkaRebalance) []Step {
 	annotate := func(advice string, args ...string) Step {
@@ -67,7 +63,7 @@ func (c *cluster) stepsForRebalance(r *apiv1.KafkaRebalance) []Step {
 	switch {
 	case apiv1.Paused(r):
 		return []Step{annotate("To continue:", apiv1.AnnotationPauseReconciliation+"-")}
-	case r.State() == apiv1.RebalanceProposalReady && !isApproved(r):
+	case r.State() == apiv1.RebalanceProposalReady && !kafkarebalance.IsApproved(r):
 		return []Step{
 			c.step("Read the proposal:", "describe", "kafkarebalance", r.Name),
 			annotate("Approve it:", apiv1.AnnotationRebalance+"="+apiv1.RebalanceApprove, "--overwrite"),

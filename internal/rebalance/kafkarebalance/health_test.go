@@ -14,7 +14,7 @@ func TestFluxDerivesTheRightHealthFromEachRebalanceState(t *testing.T) {
 		want   gitops.Health
 	}{
 		{apiv1.RebalancePendingProposal, "", gitops.Progressing},
-		{apiv1.RebalanceProposalReady, "", gitops.Progressing},
+		{apiv1.RebalanceProposalReady, "", gitops.LeftAlone},
 		{apiv1.RebalanceRebalancing, "", gitops.Progressing},
 		{apiv1.RebalanceRebalancing, ReasonProposalUnreadable, gitops.Failed},
 		{apiv1.RebalanceNotReady, ReasonClusterMissing, gitops.Progressing},
@@ -34,5 +34,18 @@ func TestFluxDerivesTheRightHealthFromEachRebalanceState(t *testing.T) {
 		if r.Status.Conditions = r.Status.Conditions[1:]; r.State() != apiv1.RebalanceNew {
 			t.Errorf("%s has a second state: %+v", tc.state, r.Status.Conditions)
 		}
+	}
+}
+
+func TestProposalIsInProgressOnlyWhileItIsApproved(t *testing.T) {
+	for key, value := range map[string]string{apiv1.AnnotationRebalance: apiv1.RebalanceApprove, apiv1.AnnotationRebalanceAutoApproval: "true"} {
+		r := newRebalance(apiv1.RebalanceProposalReady)
+		r.Annotations = map[string]string{key: value}
+		r.Status = Status(r, Report{State: apiv1.RebalanceProposalReady}, now)
+		gitops.Want(t, "with "+key, r, gitops.Progressing)
+
+		r.Annotations = nil
+		r.Status = Status(r, Report{State: apiv1.RebalanceProposalReady}, now)
+		gitops.Want(t, "after the removal of "+key, r, gitops.LeftAlone)
 	}
 }

@@ -169,15 +169,20 @@ func decideWhileIdle(in Input) Decision {
 		return Decision{Verb: EnterState, NextState: apiv1.RebalancePendingProposal,
 			RemovesRebalanceAnnotation: refreshRequested, Why: "a proposal is being made"}
 	}
-	approved := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
-	if state == apiv1.RebalanceProposalReady && (approved || r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true") {
-		return Decision{Verb: Move, NextState: apiv1.RebalanceReady, RemovesRebalanceAnnotation: approved, Why: "it was approved"}
+	if state == apiv1.RebalanceProposalReady && IsApproved(r) {
+		approvedByUser := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
+		return Decision{Verb: Move, NextState: apiv1.RebalanceReady, RemovesRebalanceAnnotation: approvedByUser, Why: "it was approved"}
 	}
 	completedAction := ""
 	if state == apiv1.RebalanceStopped {
 		completedAction = apiv1.RebalanceStop
 	}
 	return enterState(state, "").discardAction(r, state, completedAction)
+}
+
+// IsApproved reports whether an annotation approves the proposal of a KafkaRebalance.
+func IsApproved(r *apiv1.KafkaRebalance) bool {
+	return r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" || r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
 }
 
 // needsProposal reports whether there is no proposal, or another one was requested.

@@ -39,7 +39,7 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	for _, reason := range slices.Sorted(maps.Keys(warnings)) {
 		next.Conditions = append(next.Conditions, conditions.True(apiv1.ConditionWarning, reason, warnings[reason]))
 	}
-	if conditionType := healthConditionType(next.Conditions[0]); conditionType != "" {
+	if conditionType := healthConditionType(r, next.Conditions[0]); conditionType != "" {
 		next.Conditions = append(next.Conditions,
 			conditions.True(conditionType, next.Conditions[0].Reason, next.Conditions[0].Message))
 	}
@@ -49,17 +49,19 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	return next
 }
 
-// healthConditionType returns the type of an extra condition from which Flux reads the health of a KafkaRebalance: Reconciling
-// while the rebalance is under way, Stalled after a failure, and "" if it is Ready, Stopped or paused.
+// healthConditionType returns the type of an extra condition from which Flux and Helm 4 read the health of a KafkaRebalance:
+// Reconciling while the rebalance is under way, Stalled after a failure, and "" if it is Ready or waits for a person.
 //
 // The usual Ready=False cannot be used for this. Ready is itself a state of a KafkaRebalance, and Strimzi fails on a status
 // with two state conditions (rebalanceStateCondition in its KafkaRebalanceUtils).
-func healthConditionType(state apiv1.Condition) string {
+func healthConditionType(r *apiv1.KafkaRebalance, state apiv1.Condition) string {
 	switch s := apiv1.RebalanceState(state.Type); {
 	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused:
 		return ""
 	case s == apiv1.RebalanceNotReady && state.Reason != ReasonClusterMissing, state.Reason == ReasonProposalUnreadable:
 		return apiv1.ConditionStalled
+	case s == apiv1.RebalanceProposalReady && !IsApproved(r):
+		return ""
 	}
 	return apiv1.ConditionReconciling
 }
