@@ -40,6 +40,8 @@ type Sluice struct {
 	API     *API
 	Kafka   connection.Admin
 	Entries []Entry
+	// PVCsUnreadable withholds the PVCs from admission, as the chart's values for least rights do.
+	PVCsUnreadable bool
 	// ReadsFail makes each read fail that bypasses the cache.
 	ReadsFail atomic.Bool
 }
@@ -66,7 +68,7 @@ func (s *Sluice) newManager() *fakeManager {
 
 // EnableAdmission makes the API server call the webhooks. No write may be in progress.
 func (s *Sluice) EnableAdmission() error {
-	m, options := s.newManager(), webhooks.Options{DeletionHoldLease: holdLease}
+	m, options := s.newManager(), webhooks.Options{DeletionHoldLease: holdLease, PVCsUnreadable: s.PVCsUnreadable}
 	for _, e := range s.Entries {
 		options.Clusters = append(options.Clusters, webhooks.Cluster{Name: e.Name, Namespaces: e.Namespaces, Kafkas: e.kafkas()})
 	}
