@@ -204,7 +204,10 @@ func TestValidateReportsGitOpsChangesThatCanDeleteRecords(t *testing.T) {
 		want, says string
 	}{
 		"a cluster whose PVCs stay": {old: files{"k.yaml": kafka, "p.yaml": kept}, want: "warning kafka-removed warning pool-removed", says: "PVCs stay"},
-		"a cluster with its disks":  {old: files{"k.yaml": kafka, "p.yaml": deleted}, want: "warning kafka-removed warning pool-removed", says: "deleteClaim: true"},
+		"a cluster with an unknown storage type": {
+			old: files{"k.yaml": kafka, "p.yaml": strings.ReplaceAll(kept, "persistent-claim", "new")}, want: "warning kafka-removed warning pool-removed", says: "may be deleted",
+		},
+		"a cluster with its disks": {old: files{"k.yaml": kafka, "p.yaml": deleted}, want: "warning kafka-removed warning pool-removed", says: "deleteClaim: true"},
 		"a protected cluster": {
 			old: files{"k.yaml": cases.Short(protect).Kafka(), "p.yaml": kept}, want: "error kafka-protected-deletion error pool-protected-deletion",
 		},

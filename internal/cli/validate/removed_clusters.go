@@ -109,6 +109,9 @@ func describeDiskDeletion(pools []apiv1.KafkaNodePool) string {
 	var poolsLosingDisks []string
 	cause := "ephemeral storage"
 	for i := range pools {
+		if nodepool.HasUnknownStorage(&pools[i]) {
+			return "the disks may be deleted with all their records (Sluice does not know the storage type of KafkaNodePool " + pools[i].Name + ")"
+		}
 		for _, v := range brokerconfig.Volumes(&pools[i], nodepool.Node{}) {
 			if v.DeleteClaim {
 				cause = "deleteClaim: true"

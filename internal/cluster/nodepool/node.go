@@ -32,6 +32,21 @@ func IsBroker(pool *apiv1.KafkaNodePool) bool {
 	return slices.Contains(pool.Spec.Roles, apiv1.RoleBroker)
 }
 
+// MayHoldReplicas reports whether roles include broker, or a role that Sluice does not know.
+func MayHoldReplicas(roles []string) bool {
+	return slices.ContainsFunc(roles, func(role string) bool { return role != apiv1.RoleController })
+}
+
+// HasUnknownStorage reports whether a pool has a storage type that Sluice does not know. Such disks may have any name, may hold
+// data, and may be deleted with the pool.
+func HasUnknownStorage(pool *apiv1.KafkaNodePool) bool {
+	isUnknown := func(v apiv1.SingleVolume) bool {
+		return !slices.Contains([]string{"", apiv1.StorageEphemeral, apiv1.StoragePersistentClaim, apiv1.StorageJBOD}, v.Type)
+	}
+	s := pool.Spec.Storage
+	return s != nil && (isUnknown(s.SingleVolume) || s.Type == apiv1.StorageJBOD && slices.ContainsFunc(s.Volumes, isUnknown))
+}
+
 // IsController reports whether a pool's spec.roles includes controller.
 func IsController(pool *apiv1.KafkaNodePool) bool {
 	return slices.Contains(pool.Spec.Roles, apiv1.RoleController)

@@ -2,7 +2,6 @@ package nodepool
 
 import (
 	"fmt"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -144,7 +143,7 @@ func (in input) describeReplicasAtRisk() string {
 		switch held, known := in.replicasOn(id); {
 		case held > 0:
 			nonEmptyIDs, replicas = append(nonEmptyIDs, id), replicas+held
-		case !known && slices.Contains(roles, apiv1.RoleBroker):
+		case !known && nodepool.MayHoldReplicas(roles):
 			unknownIDs = append(unknownIDs, id)
 		}
 	}

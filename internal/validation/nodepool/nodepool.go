@@ -5,7 +5,6 @@ import (
 	"embed"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
@@ -93,9 +92,4 @@ func (in input) poolStatus() apiv1.KafkaNodePoolStatus {
 		return in.old.Status
 	}
 	return in.pool.Status
-}
-
-// wasBroker reports whether the pool had the broker role before this update.
-func (in input) wasBroker() bool {
-	return in.old != nil && nodepool.IsBroker(in.old)
 }

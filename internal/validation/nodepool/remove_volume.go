@@ -20,7 +20,7 @@ import (
 // removedVolumes returns the JBOD volumes that this update removes, and the number of volumes that it keeps. It returns nothing
 // if the storage type changes, which another rule refuses.
 func (in input) removedVolumes() (removed []volume, keptCount int) {
-	if in.old == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
+	if in.old == nil || in.pool.Spec.Storage == nil || storageType(in.old) != storageType(in.pool) {
 		return nil, 0
 	}
 	newVolumes := volumesByKey(volumesOf(in.pool))
@@ -49,6 +49,8 @@ func (in input) whyVolumeContentsUnknown() string {
 	switch {
 	case len(ids) == 0 && (replicas == 0 || in.related.SluiceClusterFacts != nil):
 		return ""
+	case nodepool.HasUnknownStorage(in.old):
+		return "Sluice does not know the storage type"
 	case clusterFacts == nil:
 		return "Sluice has not observed this cluster"
 	case clusterFacts.UnobservedSince != nil:

@@ -28,14 +28,14 @@ func (in input) assignNodeIDs() (pools []*apiv1.KafkaNodePool, idsByPool map[str
 	validated.Status = in.poolStatus()
 	pools = in.related.PoolsWith(validated)
 	hasBrokersNow := func(p *apiv1.KafkaNodePool) bool {
-		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.wasBroker()
+		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.old != nil && nodepool.IsBroker(in.old)
 	}
 	return pools, in.related.PredictNodeIDs(pools, hasBrokersNow)
 }
 
 // scalesDown reports whether this update lowers the number of brokers of the pool.
 func (in input) scalesDown() bool {
-	if !in.wasBroker() || !nodepool.IsBroker(in.pool) {
+	if in.old == nil || !nodepool.MayHoldReplicas(in.old.Spec.Roles) || !nodepool.MayHoldReplicas(in.pool.Spec.Roles) || in.losesBrokerRole() {
 		return false
 	}
 	oldCount, ok1 := nodepool.DesiredReplicas(in.old)
@@ -43,9 +43,10 @@ func (in input) scalesDown() bool {
 	return ok1 && ok2 && newCount < oldCount
 }
 
-// losesBrokerRole reports whether this update takes the broker role away.
+// losesBrokerRole reports whether this update takes away the broker role, or an unknown role that may stand for it.
 func (in input) losesBrokerRole() bool {
-	return in.wasBroker() && len(in.pool.Spec.Roles) > 0 && !nodepool.IsBroker(in.pool)
+	return in.old != nil && len(in.pool.Spec.Roles) > 0 && !nodepool.IsBroker(in.pool) &&
+		slices.ContainsFunc(in.old.Spec.Roles, func(r string) bool { return r != apiv1.RoleController && !slices.Contains(in.pool.Spec.Roles, r) })
 }
 
 var scaleDown = rule.Rule[input]{

@@ -31,7 +31,7 @@ func volumesOf(p *apiv1.KafkaNodePool) []volume {
 	switch {
 	case s == nil:
 		return nil
-	case s.Type != apiv1.StorageJBOD:
+	case s.Type != apiv1.StorageJBOD && (len(s.Volumes) == 0 || !nodepool.HasUnknownStorage(p)): // an unknown type may use its volumes
 		return []volume{{path: storagePath(), key: "single", SingleVolume: s.SingleVolume}}
 	}
 	var all []volume
@@ -117,9 +117,6 @@ var volumeIDDuplicate = rule.Rule[input]{
 }
 
 func checkVolumeIDDuplicate(in input) []rule.Finding {
-	if storageType(in.pool) != apiv1.StorageJBOD {
-		return nil
-	}
 	var found []rule.Finding
 	seen := map[string]bool{}
 	for _, v := range volumesOf(in.pool) {

@@ -52,7 +52,7 @@ func hasNodes(pool *apiv1.KafkaNodePool) bool {
 // hasBrokers reports whether a pool has brokers or asks for some. If the broker role was removed from the spec, the nodes count
 // as brokers for as long as the status lists that role.
 func hasBrokers(pool *apiv1.KafkaNodePool) bool {
-	return hasNodes(pool) && (nodepool.IsBroker(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleBroker))
+	return hasNodes(pool) && nodepool.MayHoldReplicas(slices.Concat(pool.Spec.Roles, pool.Status.Roles))
 }
 
 var pvcDeletion = rule.Rule[deletion[metav1.Object]]{
@@ -137,7 +137,7 @@ func HowToReleaseVolume(pool *apiv1.KafkaNodePool, volumeID int64, related rule.
 		return ""
 	}
 	pvcs, known := related.PVCs[pool.Namespace]
-	if !known {
+	if !known || nodepool.HasUnknownStorage(pool) {
 		return "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " from the Kafka in a separate change"
 	}
 	related.Pools = []apiv1.KafkaNodePool{*pool}
@@ -174,5 +174,6 @@ func nodeUsingPVC(pvc string, kafka *apiv1.Kafka, pool *apiv1.KafkaNodePool) (id
 		return 0, false
 	}
 	node := nodepool.Node{ID: int32(id), Pod: nodepool.PodName(kafka.Name, pool.Name, int32(id))}
-	return id, slices.ContainsFunc(brokerconfig.Volumes(pool, node), func(v brokerconfig.Volume) bool { return v.ClaimName == pvc })
+	return id, nodepool.HasUnknownStorage(pool) && strings.HasSuffix(pvc, "-"+node.Pod) ||
+		slices.ContainsFunc(brokerconfig.Volumes(pool, node), func(v brokerconfig.Volume) bool { return v.ClaimName == pvc })
 }

@@ -38,6 +38,9 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 	}
 	topicsText := rule.NameTopics("protected KafkaTopic", d.object.Namespace, topics)
 	switch disks := disksDeletedWith(d.object, d.related); {
+	case len(disks.unknownPools) > 0:
+		return refuseDeletion(fmt.Sprintf("Sluice does not know the storage type of %s, so the records of %s may be lost with the cluster: first remove the annotation %s "+
+			"from each protected topic", words.NounWithNames("KafkaNodePool", disks.unknownPools, words.DefaultListLimit), topicsText, apiv1.AnnotationDeletionPolicy))
 	case len(disks.brokerPools) > 0:
 		return refuseDeletion(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
 			"to keep the disks, first set deleteClaim: false in all pools; to delete the records, first remove the annotation %s from each protected topic",
@@ -95,8 +98,8 @@ func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []*apiv
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
 	// brokerPools are the pools with brokers that have deleteClaim: true. controllerPools are the pools with only controllers
-	// that have deleteClaim: true, or whose PVCs still have an owner reference.
-	brokerPools, controllerPools []string
+	// that have deleteClaim: true, or whose PVCs still have an owner reference. unknownPools have an unknown storage type.
+	brokerPools, controllerPools, unknownPools []string
 	// ownedPVCs are the PVCs that may hold records and have an owner reference, so that Kubernetes would garbage-collect them.
 	// The owner is the Kafka if Sluice runs the cluster, and the KafkaNodePool if Strimzi runs it. After a change to
 	// deleteClaim: false, the reference remains until the operator has updated the PVC.
@@ -109,7 +112,7 @@ type deletedDisks struct {
 
 // mayHoldRecords reports whether any of the deleted disks may belong to a broker, and so may hold the records of topics.
 func (d deletedDisks) mayHoldRecords() bool {
-	return len(d.brokerPools)+len(d.ownedPVCs)+len(d.unreconciledPools) > 0
+	return len(d.brokerPools)+len(d.unknownPools)+len(d.ownedPVCs)+len(d.unreconciledPools) > 0
 }
 
 func disksDeletedWith(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
@@ -126,6 +129,8 @@ func disksDeletedWith(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 		hasDeleteClaim := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.DeleteClaim })
 		hasPVCs := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.ClaimName != "" })
 		switch {
+		case nodepool.HasUnknownStorage(pool):
+			disks.unknownPools = append(disks.unknownPools, pool.Name)
 		case hasDeleteClaim && hasBrokers(pool):
 			disks.brokerPools = append(disks.brokerPools, pool.Name)
 		case hasDeleteClaim:
@@ -143,7 +148,7 @@ func disksDeletedWith(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 			disks.controllerPools = append(disks.controllerPools, pool)
 		}
 	}
-	for _, names := range [][]string{disks.brokerPools, disks.controllerPools, disks.ownedPVCs, disks.unreconciledPools} {
+	for _, names := range [][]string{disks.brokerPools, disks.controllerPools, disks.unknownPools, disks.ownedPVCs, disks.unreconciledPools} {
 		slices.Sort(names)
 	}
 	return disks
