@@ -123,6 +123,7 @@ func TestDowngradeBelowTheMetadataVersionIsRefused(t *testing.T) {
 			k.Spec.Kafka.Version, k.Status.KafkaMetadataVersion = version, metadataVersion
 		}
 	}
+	const warned = "warn kafka-version-downgrade spec.kafka.version"
 	const refused = "refuse kafka-version-downgrade spec.kafka.version"
 	for name, tc := range map[string]struct {
 		kafka, old *apiv1.Kafka
@@ -131,7 +132,10 @@ func TestDowngradeBelowTheMetadataVersionIsRefused(t *testing.T) {
 		"below the metadata version":     {old: kafka(bySluice, at("4.3.2", "4.3-IV0")), kafka: kafka(bySluice, at("4.2.1", "4.3-IV0")), want: []string{refused}},
 		"to one that knows it":           {old: kafka(bySluice, at("4.3.2", "4.2-IV1")), kafka: kafka(bySluice, at("4.2.1", "4.2-IV1"))},
 		"to another patch":               {old: kafka(bySluice, at("4.3.2", "4.3-IV0")), kafka: kafka(bySluice, at("4.3.1", "4.3-IV0"))},
-		"of a cluster that Strimzi runs": {old: kafka(at("4.3.2", "4.3-IV0")), kafka: kafka(at("4.2.1", "4.3-IV0"))},
+		"of a cluster that Strimzi runs": {old: kafka(at("4.3.2", "4.3-IV0")), kafka: kafka(at("4.2.1", "4.3-IV0")), want: []string{warned}},
+		"between newer versions":         {old: kafka(at("9.1.0", "9.1-IV0")), kafka: kafka(at("9.0.0", "9.1-IV0")), want: []string{warned}},
+		"to a patch of a newer version":  {old: kafka(at("9.1.1", "9.1-IV2")), kafka: kafka(at("9.1.0", "9.1-IV2"))},
+		"to Strimzi's default":           {old: kafka(at("4.3.2", "4.3-IV0")), kafka: kafka(at("", "4.3-IV0"))},
 		"that was accepted before":       {old: kafka(bySluice, at("4.2.1", "4.3-IV0")), kafka: kafka(bySluice, at("4.2.1", "4.3-IV0"), listeners(listener("other", 9094)))},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -103,7 +103,7 @@ func DefaultsAfterUpdate(running Values, old, kafka *apiv1.Kafka) Values {
 		if old != nil {
 			updateChangesDefault = newDefault.Text != oldDefault.Text
 		}
-		if !runningDefault.Known || newDefault.Known && updateChangesDefault {
+		if !runningDefault.Known || newDefault.Known && updateChangesDefault || newDefault.UnknownList != "" {
 			return newDefault
 		}
 		return runningDefault

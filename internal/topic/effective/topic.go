@@ -71,7 +71,7 @@ func (c Cluster) Update(currentValues Values, old, t *apiv1.KafkaTopic) (before,
 	}
 	return before, func(config string) Value {
 		current, wanted := before(config), desired(config)
-		isInvalid := wanted.Source == Own && !wanted.Known
+		isInvalid := wanted.Source == Own && !wanted.Known && wanted.UnknownList == "" // a newer Kafka may accept the list
 		// A config that the spec does not set is normally reset to the default. The reset is skipped in three cases:
 		//   - The config is already inherited.
 		//   - The config controls tiered storage, which Sluice never resets (NeverReset).

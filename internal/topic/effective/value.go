@@ -36,6 +36,8 @@ type Value struct {
 	Source Source
 	// BrokerConfig is the broker config that an inherited value comes from; empty for a built-in default.
 	BrokerConfig string
+	// UnknownList has the sorted items of a list that Sluice cannot interpret, such as a cleanup policy of a newer Kafka.
+	UnknownList string
 }
 
 // Values returns the effective value of each config of a topic.
@@ -89,7 +91,9 @@ func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
 // ranges.
 func parseValue(config, text string, source Source) Value {
 	if definition, ok := configdef.NewestTopicConfig(config); ok {
-		if err := definition.Check(text); errors.Is(err, configdef.ErrType) || err != nil && definition.Type == configdef.List {
+		if err := definition.Check(text); err != nil && definition.Type == configdef.List {
+			return Value{Source: source, UnknownList: strings.Join(slices.Sorted(slices.Values(configdef.Items(text))), ",")}
+		} else if errors.Is(err, configdef.ErrType) {
 			return Value{Source: source}
 		}
 	}

@@ -59,7 +59,9 @@ func Compare(topic string, before, after effective.Values) []Change {
 	var changes []Change
 	for _, c := range lossChecks {
 		from, to := before(c.config), after(c.config)
-		if from == to || !mayLoseRecords(c.loses, before, after) {
+		// A cleanup policy that Sluice does not know may delete any record, whatever the retention is.
+		getsUnknownPolicy := c.cause == DeletionEnabled && to.UnknownList != "" && to.UnknownList != from.UnknownList
+		if from == to || !getsUnknownPolicy && !mayLoseRecords(c.loses, before, after) {
 			continue
 		}
 		// A loss can be Likely only if the previous value is known, or is an inherited default, which is probably Kafka's

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 func ownValue(text string) effective.Value {
@@ -40,6 +42,15 @@ func TestLoweringALimitByAnyAmountIsALoss(t *testing.T) {
 				t.Errorf("raising %s to %s: %+v", config, higher, got)
 			}
 		}
+	}
+}
+
+func TestUnknownCleanupPolicyIsHeldBack(t *testing.T) {
+	t.Parallel()
+	current := observed.TopicConfigs{effective.CleanupPolicy: {Value: "compact,delete", Own: true}}
+	ops := []topicplan.ConfigOp{{Name: effective.CleanupPolicy, Value: "new"}}
+	if harmless, held := HoldBack("orders", current, ops, effective.DefaultsByBrokerGroup{effective.BuiltIn}); len(harmless) > 0 || len(held) != 1 {
+		t.Errorf("sent %+v, and held back %+v", harmless, held)
 	}
 }
 

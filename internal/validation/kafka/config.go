@@ -18,6 +18,8 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 	switch {
 	case kafka.Spec.Kafka.Version != "":
 		return kafkaoption.VersionsOf(kafka.Spec.Kafka.Version)
+	case !kafka.HandedOver() && kafkaoption.VersionsOf(kafka.Status.KafkaVersion).MayBeUnknownVersion:
+		return kafkaoption.VersionsOf(kafka.Status.KafkaVersion) // a known version is not used, because Strimzi may be upgrading it
 	case opts.KafkaVersion != "":
 		return kafkaoption.VersionsOf(opts.KafkaVersion)
 	case kafka.HandedOver(): // Sluice runs the cluster, and defaults to the latest version

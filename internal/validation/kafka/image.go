@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -34,10 +35,10 @@ func checkImageVersion(in input) []rule.Finding {
 	version := cmp.Or(spec.Version, configdef.Latest())
 	release, _, supported := configdef.ReleaseOf(version)
 	imageMinor, certain := kafkaVersionInImage(spec.Image)
-	if !supported || imageMinor == "" || imageMinor == minorVersionOf(version) {
+	if !supported || imageMinor == "" || imageMinor == kafkaoption.MinorVersionOf(version) {
 		return nil
 	}
-	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), DedupKey: minorVersionOf(version),
+	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), DedupKey: kafkaoption.MinorVersionOf(version),
 		Value: spec.Image}
 	verb := "is"
 	if spec.Version == "" {

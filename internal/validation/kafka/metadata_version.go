@@ -2,11 +2,11 @@ package kafka
 
 import (
 	"fmt"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -54,19 +54,9 @@ func explainInvalidMetadataVersion(desired, kafkaVersion string) string {
 		return fmt.Sprintf("Kafka %s supports metadata versions from %s to %s, and not this one: use %s",
 			kafkaVersion, release.MetadataVersions[0], release.LatestMetadataVersion(), release.LatestMetadataVersion())
 	}
-	minor := minorVersionOf(kafkaVersion)
-	if minor == "" || !configdef.IsWellFormedMetadataVersion(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
+	minor := kafkaoption.MinorVersionOf(kafkaVersion)
+	if !configdef.IsWellFormedMetadataVersion(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
 		return "" // Sluice does not know this Kafka version
 	}
 	return fmt.Sprintf("newer than Kafka %s, which could not read its own metadata: use %s or an older one", kafkaVersion, minor)
-}
-
-// minorVersionOf returns the minor version, such as 3.9 for 3.9.1. It returns an empty string for a version of another form.
-func minorVersionOf(version string) string {
-	major, rest, ok := strings.Cut(version, ".")
-	minor, _, ok2 := strings.Cut(rest, ".")
-	if !ok || !ok2 {
-		return ""
-	}
-	return major + "." + minor
 }

@@ -78,7 +78,7 @@ func changesTopicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) bool {
 type defaultsUpdate struct{ before, after effective.Values }
 
 func (d defaultsUpdate) isChanged(config string) bool {
-	return d.before(config).Text != d.after(config).Text
+	return d.before(config).Text != d.after(config).Text || d.before(config).UnknownList != d.after(config).UnknownList
 }
 
 // defaultsUpdatesOf returns the topic defaults before and after an update. Without live, the result has one item, which comes

@@ -47,23 +47,23 @@ func checkVersionUnknown(in input) []rule.Finding {
 }
 
 var versionDowngradeRule = rule.Rule[input]{
-	Name:     "kafka-version-downgrade",
-	Summary:  "This Kafka version does not support the cluster's metadata version.",
-	Clusters: rule.RunBySluice,
-	Needs:    rule.NeedsLiveClusterState,
-	Check:    checkVersionDowngrade,
+	Name:    "kafka-version-downgrade",
+	Summary: "This Kafka version does not support the cluster's metadata version. In a Strimzi cluster, the rule only warns.",
+	Needs:   rule.NeedsLiveClusterState,
+	Check:   checkVersionDowngrade,
 }
 
 // checkVersionDowngrade refuses a Kafka version that cannot read the metadata version that the cluster already uses. The
 // cluster controller would reject this downgrade too, but only after the change was stored.
 func checkVersionDowngrade(in input) []rule.Finding {
 	version := in.kafka.Spec.Kafka.Version
-	if !in.kafka.HandedOver() || version == "" {
-		return nil
-	}
 	err := kafkaoption.CheckDowngrade(version, in.kafka.Status.KafkaMetadataVersion)
 	if err == nil {
 		return nil
 	}
-	return []rule.Finding{{Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "version"), Value: version, Message: err.Error()}}
+	f := rule.Finding{Path: field.NewPath("spec", "kafka", "version"), Value: version, Message: err.Error()}
+	if in.kafka.HandedOver() { // Strimzi decides for its own clusters (KRaftVersionChangeCreator)
+		f.Severity = rule.Refuse
+	}
+	return []rule.Finding{f}
 }
