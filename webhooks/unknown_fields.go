@@ -36,9 +36,8 @@ func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request)
 	}
 	// The first check does not read the installed schema, and assumes that Sluice's permissive CRDs are installed.
 	const usesSluiceCRDs = true
-	var unknownSchema fields.Schema
-	invalidValues := fields.FindInvalidValues(object, old, unknownSchema, usesSluiceCRDs)
-	if len(invalidValues) == 0 && len(fields.FindUnknown(object, old, unknownSchema)) == 0 {
+	invalidValues := fields.FindInvalidValues(object, old, fields.Schema{}, usesSluiceCRDs)
+	if len(invalidValues) == 0 && len(fields.FindUnknown(object, old, fields.Schema{})) == 0 {
 		return nil
 	}
 	// The installed CRDs may come from a newer version of Strimzi, which has fields that Sluice does not know. So the object is
@@ -53,6 +52,19 @@ func (h *handler) checkAgainstSchema(ctx context.Context, req admission.Request)
 		rule.OnlyWarn(findings)
 	}
 	return findings
+}
+
+// validatorFor returns a validator that can look up a request's values in the installed CRD.
+func (h *handler) validatorFor(ctx context.Context, req admission.Request) validator {
+	v := h.validator
+	v.opts.FindNewer = func() map[string]bool {
+		if fields.Conforms(h.kind, apiv1.GroupVersion.Version, req.Object.Raw) {
+			return nil
+		}
+		schema, _ := h.crdSchemas.schemaOf(ctx, h.kind) // an unreadable schema allows nothing
+		return fields.FindNewer(h.decodeUnstructured(req.Object.Raw), schema)
+	}
+	return v
 }
 
 // decodeUnstructured decodes an object including its unknown fields. It returns nil if raw is not a JSON object.

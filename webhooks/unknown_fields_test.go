@@ -209,3 +209,33 @@ func TestResourceWithAMisspelledFieldNameIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownValueIsRefusedUnlessStrimzisCRDListsIt(t *testing.T) {
+	t.Parallel()
+	const (
+		pool = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaNodePool","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},
+			"spec":{"replicas":3,"roles":["broker"],"storage":{"type":"new"}}}`
+		spec = `{"x-kubernetes-preserve-unknown-fields":%t,"properties":{"storage":{"properties":{"type":{"type":"string","enum":%s}}}}}`
+	)
+	for name, tc := range map[string]struct {
+		schemas schemas
+		allowed bool
+	}{
+		"the CRD lists it":           {schemas{spec: fmt.Sprintf(spec, false, `["jbod","new"]`)}, true},
+		"the CRD lists other values": {schemas: schemas{spec: fmt.Sprintf(spec, false, `["jbod"]`)}},
+		"the CRD accepts any string": {schemas: schemas{spec: fmt.Sprintf(spec, false, `null`)}},
+		"the CRD is Sluice's":        {schemas: schemas{spec: fmt.Sprintf(spec, true, `["jbod","new"]`)}},
+		"the schema cannot be read":  {schemas: schemas{err: errors.New("the API server is busy")}},
+	} {
+		for _, warnOnly := range []bool{false, true} {
+			h := handlerWith(t, apiv1.KindKafkaNodePool, &tc.schemas)
+			if warnOnly {
+				h.countWaivedRefusal = func(_, rule string) { t.Errorf("%s: a refusal of %s was waived", name, rule) }
+			}
+			resp := h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Create, Object: raw(t, pool)}})
+			if said := fmt.Sprint(resp.Result, resp.Warnings); resp.Allowed != tc.allowed || !strings.Contains(said, "[pool-storage-type-unknown]") {
+				t.Errorf("%s, warn-only %t: got %s", name, warnOnly, said)
+			}
+		}
+	}
+}

@@ -111,7 +111,7 @@ func (h *handler) handleChange(ctx context.Context, req admission.Request) admis
 	if err != nil {
 		return h.refuseAsUndecodable(req.Name, err)
 	}
-	result, err := h.validator.validateChange(ctx, object, old)
+	result, err := h.validatorFor(ctx, req).validateChange(ctx, object, old)
 	if err != nil {
 		return h.refuseAsUnavailable(req.Name, err)
 	}

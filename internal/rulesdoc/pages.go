@@ -55,7 +55,7 @@ Two settings change how strict the rules are. ` + "`--strict-config`" + ` turns 
 
 Unless its section says otherwise, a rule applies to all clusters, and ` + "`sluice validate`" + ` needs only the manifests to check it.
 Some rules apply only to [clusters that Sluice runs](../guides/clusters.md), for example because they need to know which replicas each broker holds.
-A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
+A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md). Some rules only warn about the values of [a newer Strimzi or Kafka](newer-versions.md).
 
 Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules warn instead of refusing until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
 

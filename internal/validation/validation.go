@@ -4,10 +4,14 @@
 package validation
 
 import (
+	"strings"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	clusterpool "github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/annotations"
 	"github.com/sluice-kafka/sluice/internal/validation/clients"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
@@ -23,7 +27,33 @@ import (
 // Validate returns the refusals and warnings for an object. old is the object before an update, or nil on creation. The result
 // is empty for a kind that has no rules.
 func Validate(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
-	return annotations.AddWarnings(validateKind(object, old, related, opts), object, old, &related)
+	result := validateKind(object, old, related, opts)
+	if len(result.Refusals) > 0 && opts.FindNewer != nil && !sluiceActsOn(object, related.Kafka) {
+		result = deferToCRD(result, opts.FindNewer())
+	}
+	return annotations.AddWarnings(result, object, old, &related)
+}
+
+// sluiceActsOn reports whether Sluice must understand an object's values. Beside Strimzi, Sluice empties the nodes of a pool that
+// lacks the broker role. If the Kafka follows later, the cluster controller applies the rules again before it creates any pod.
+func sluiceActsOn(object metav1.Object, cluster *apiv1.Kafka) bool {
+	if k, ok := object.(*apiv1.Kafka); ok {
+		cluster = k
+	}
+	pool, isPool := object.(*apiv1.KafkaNodePool)
+	return cluster.HandedOver() || isPool && cluster != nil && moves.PolicyOf(cluster).RebalanceOwner() == moves.SluiceBesideStrimzi &&
+		clusterpool.MayHoldReplicas(pool.Spec.Roles) && !clusterpool.IsBroker(pool)
+}
+
+// deferToCRD turns each refusal of a newer field or value into a warning. A list item that seems incomplete counts too if it has
+// a newer field, as a volume with a new source does. Rules that need more than the manifest guard what exists, and still refuse.
+func deferToCRD(r rule.Result, newer map[string]bool) rule.Result {
+	for i, f := range r.Refusals {
+		if path := f.Path.String(); RuleOf(f).Needs == rule.NeedsManifests && (newer[path] || f.Value == "" && strings.HasSuffix(path, "]") && newer[path+".*"]) {
+			r.Refusals[i].Severity, r.Refusals[i].Message = rule.Warn, "the installed CRD allows this, but Sluice does not know it, and leaves the check to Strimzi"
+		}
+	}
+	return rule.NewResult(append(r.Refusals, r.Warnings...))
 }
 
 func validateKind(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {

@@ -137,6 +137,7 @@ func TestHelmInstallsBesideStrimzisCRDs(t *testing.T) {
 			t.Errorf("Strimzi %s: the CRDs were changed, -before +after:\n%s", version, diff)
 		}
 	}
+	t.Run("the CRDs of a newer Strimzi decide", func(t *testing.T) { newerCRDsDecide(t, in) })
 }
 
 // The cluster's objects stay in place while Sluice is uninstalled, and the new installation finds them again.

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -257,6 +258,7 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 	// The error can be ignored, because relatedLookup works in memory and never fails. Unreadable files have been reported
 	// already.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
+	req.Rules.FindNewer = func() map[string]bool { return fields.FindNewer(m.schemaCheck.object, m.schemaCheck.installedSchema) }
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(schemaFindings)
 	if m.file != "" {
 		result = allowEmptyConfigs(result).With(checkGitOpsAnnotations(m, object, related))

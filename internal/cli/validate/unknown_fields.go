@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
@@ -21,8 +20,8 @@ type schemaCheck struct {
 	// object is the parsed manifest with all its fields, and old is its previous version, if any. object is nil if the manifest
 	// is known to conform to the schema.
 	object, old *unstructured.Unstructured
-	// installedSchema is the schema of the CRD in the live cluster. It is nil if no cluster was asked.
-	installedSchema *fields.Schema
+	// installedSchema is the schema of the CRD in the live cluster. It is the zero value if no cluster was asked.
+	installedSchema fields.Schema
 	// onlyWarn is true if the installed schema could not be read.
 	onlyWarn bool
 }
@@ -44,8 +43,7 @@ func (m *manifest) schemaFindings(l *relatedLookup) []rule.Finding {
 }
 
 func (u schemaCheck) findings(usesSluiceCRDs bool) []rule.Finding {
-	served := ptr.Deref(u.installedSchema, fields.Schema{})
-	found := append(fields.FindUnknown(u.object, u.old, served), fields.FindInvalidValues(u.object, u.old, served, usesSluiceCRDs)...)
+	found := append(fields.FindUnknown(u.object, u.old, u.installedSchema), fields.FindInvalidValues(u.object, u.old, u.installedSchema, usesSluiceCRDs)...)
 	if u.onlyWarn {
 		rule.OnlyWarn(found)
 	}
@@ -103,11 +101,10 @@ func readSchemasAndOldObjects(ctx context.Context, cluster Cluster, manifests []
 	}
 	for _, m := range manifests {
 		// Which operator manages the resource is not known yet, so check against Strimzi's CRDs, which are the stricter ones.
-		if m.schemaCheck.object == nil || len(m.schemaCheck.findings(false)) == 0 {
+		if m.schemaCheck.object == nil || len(schemaCheck{object: m.schemaCheck.object}.findings(false)) == 0 {
 			continue
 		}
-		served, err := cluster.Schema(ctx, m.kind)
-		if m.schemaCheck.installedSchema = &served; err != nil {
+		if m.schemaCheck.installedSchema, err = cluster.Schema(ctx, m.kind); err != nil {
 			if !errors.Is(err, ErrDataUnavailable) {
 				return nil, err
 			}

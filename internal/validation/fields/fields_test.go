@@ -327,7 +327,7 @@ func FuzzConforms(f *testing.F) {
 			o := &unstructured.Unstructured{Object: maps.Clone(content)}
 			o.SetAPIVersion("kafka.strimzi.io/v1")
 			o.SetKind("KafkaTopic")
-			return len(findUnknownFields(o, Schema{})) + len(findViolations(o, Schema{}, false))
+			return len(findUnknownFields(o, Schema{})) + len(runChecker(o, Schema{}, false).found)
 		}
 		if known && find() > 0 {
 			t.Errorf("a fault was not found")

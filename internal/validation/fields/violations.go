@@ -78,19 +78,28 @@ func FindInvalidValues(object, old *unstructured.Unstructured, served Schema, us
 	if usesSluiceCRDs {
 		served = Schema{} // Sluice's CRDs require almost nothing
 	}
-	found := findViolations(object, served, usesSluiceCRDs)
+	found := runChecker(object, served, usesSluiceCRDs).found
 	if old != nil && len(found) > 0 {
-		found = onlyNewFindings(found, findViolations(old, served, usesSluiceCRDs))
+		found = onlyNewFindings(found, runChecker(old, served, usesSluiceCRDs).found)
 	}
 	return rule.Run(violationRules, found)
 }
 
-func findViolations(o *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) []violation {
-	c := checker{version: schemaVersion(o.GroupVersionKind().Version), usesSluiceCRDs: usesSluiceCRDs}
+// FindNewer returns the paths of an object's fields and enum values that Sluice does not know, but that the installed CRD of
+// Strimzi lists. A CRD that merely leaves a value open has not checked it. The parent of a new field is listed as "PATH.*".
+func FindNewer(object *unstructured.Unstructured, served Schema) map[string]bool {
+	if object == nil || served.IsFromSluiceCRD() {
+		return nil
+	}
+	return runChecker(object, served, false).newer
+}
+
+func runChecker(o *unstructured.Unstructured, served Schema, usesSluiceCRDs bool) checker {
+	c := checker{version: schemaVersion(o.GroupVersionKind().Version), usesSluiceCRDs: usesSluiceCRDs, newer: map[string]bool{}}
 	if root := loadCRDTable().shapes[kindVersion{o.GetKind(), c.version}]; root != nil {
 		c.checkValue(position{shape: root, served: served}, o.Object)
 	}
-	return c.found
+	return c
 }
 
 // position is the path of a value, with the two schemas that the value is compared with. shape comes from Sluice's built-in
@@ -116,6 +125,7 @@ type checker struct {
 	version        string
 	usesSluiceCRDs bool
 	found          []violation
+	newer          map[string]bool // see FindNewer
 }
 
 // add records a violation of the rule with the given name. value is empty if the violation is a missing field.
@@ -162,12 +172,14 @@ func (c *checker) checkObject(at position, given map[string]any) {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		switch {
+		switch _, isInstalled := at.served.Properties[name]; {
 		case given[name] == nil:
 		case at.element != nil:
 			c.checkValue(position{shape: at.element, path: at.path.Key(name), pathWithoutIndexes: at.pathWithoutIndexes}, given[name])
 		case at.fields[name].shape != nil:
 			c.checkValue(at.child(name), given[name])
+		case isInstalled:
+			c.newer[at.path.Child(name).String()], c.newer[at.path.String()+".*"] = true, true
 		}
 	}
 	c.checkWholeObject(at, given)
@@ -219,31 +231,18 @@ func (c *checker) checkOneOf(at position, given map[string]any) {
 	switch {
 	case len(setFields) > 1:
 		c.add(ruleCombination, at, strings.Join(setFields, " and "), "only one of these fields may be set: remove the other")
-	case len(setFields) == 1, at.oneOf == nil, at.hasMisspellingOf(given, at.oneOf...), at.hasNewerField(given):
+	case len(setFields) == 1, at.oneOf == nil, at.hasMisspellingOf(given, at.oneOf...), c.newer[at.path.String()+".*"]:
 	case c.usesSluiceCRDs && hasEnvSourceThatStrimziLacks(at.pathWithoutIndexes, given):
 	default:
 		c.add(ruleRequired, at, "", "add the field "+words.OneOf(at.oneOf))
 	}
 }
 
-// hasNewerField reports whether an object has a field that the installed CRD defines and the built-in table lacks.
-func (p position) hasNewerField(given map[string]any) bool {
-	for name := range p.served.Properties {
-		if given[name] != nil && p.fields[name].shape == nil {
-			return true
-		}
-	}
-	return false
-}
-
 func (c *checker) checkList(at position, items []any) {
 	if len(items) < at.minItems {
 		c.add(ruleInvalidValue, at, FormatValue(items), "must have at least "+words.Count(at.minItems, "item"))
 	}
-	var served Schema
-	if at.served.Items != nil {
-		served = *at.served.Items
-	}
+	served := *cmp.Or(at.served.Items, &Schema{})
 	for i, item := range items {
 		c.checkValue(position{shape: at.element, path: at.path.Index(i), pathWithoutIndexes: at.pathWithoutIndexes, served: served}, item)
 	}
@@ -255,6 +254,7 @@ func (c *checker) checkString(at position, text string) {
 	}
 	allowed, source := at.enum, "Strimzi "+loadCRDTable().strimziReleases[c.version]
 	if at.hasServedSchema() && allowed != nil {
+		c.newer[at.path.String()] = !slices.Contains(allowed, text) && slices.Contains(at.served.Enum, any(text))
 		allowed, source = nil, "the cluster's CRD"
 		for _, v := range at.served.Enum {
 			allowed = append(allowed, fmt.Sprint(v))

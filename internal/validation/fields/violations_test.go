@@ -136,7 +136,7 @@ func scannerAgrees(t *testing.T, o *unstructured.Unstructured) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	faults := len(findUnknownFields(o, Schema{})) + len(findViolations(o, Schema{}, false))
+	faults := len(findUnknownFields(o, Schema{})) + len(runChecker(o, Schema{}, false).found)
 	if Conforms(o.GetKind(), o.GroupVersionKind().Version, raw) != (faults == 0) {
 		t.Errorf("the scanner does not agree that there are %d faults in %s", faults, raw)
 	}

@@ -135,12 +135,13 @@ func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
 			found = append(found, refuseOption(path.Child("config").Key(key), value, "must be a string, a number or a boolean: write the whole name of the option, with dots, as one key"))
 		}
 	}
-	if spec.APIUsers != nil {
-		users := component.Decode[struct {
-			ValueFrom struct {
-				SecretKeyRef component.KeyReference `json:"secretKeyRef"`
-			} `json:"valueFrom"`
-		}](spec.APIUsers)
+	users := component.Decode[struct {
+		Type      string `json:"type"`
+		ValueFrom struct {
+			SecretKeyRef component.KeyReference `json:"secretKeyRef"`
+		} `json:"valueFrom"`
+	}](spec.APIUsers)
+	if spec.APIUsers != nil && (users.Type == "" || users.Type == "hashLoginService") {
 		found = append(found, users.ValueFrom.SecretKeyRef.Check(path.Child("apiUsers", "valueFrom", "secretKeyRef"), "Secret", "the users")...)
 	}
 	return found

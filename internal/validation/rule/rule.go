@@ -26,6 +26,8 @@ type Options struct {
 	// NoCertificatesReasonAndFix says why Sluice cannot get TLS certificates for the Kafka nodes that it runs, and how to fix that. The
 	// text is inserted into error messages. It is empty if Sluice can get certificates, or if that is unknown.
 	NoCertificatesReasonAndFix string
+	// FindNewer, if set, returns fields.FindNewer for the validated object. It may ask the API server.
+	FindNewer func() map[string]bool
 }
 
 // Values of Options.NoCertificatesReasonAndFix.
