@@ -5,7 +5,6 @@ import (
 	"embed"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
@@ -94,8 +93,3 @@ func (in input) poolStatus() apiv1.KafkaNodePoolStatus {
 
 // morePoolsMayFollow reports whether admission checks a new pool, and so may have seen only some of the pools of its release.
 func (in input) morePoolsMayFollow() bool { return in.old == nil && !in.related.OutsideOfAdmission }
-
-// wasBroker reports whether the pool had the broker role before this update.
-func (in input) wasBroker() bool {
-	return in.old != nil && nodepool.IsBroker(in.old)
-}
