@@ -36,7 +36,7 @@ func checkKeptPVCs(check func(in input, v, old volume) []rule.Finding) func(inpu
 
 // pvcsOf returns a volume's PVCs, except those of the nodes that the update removes.
 func (in input) pvcsOf(v volume) (pvcs []*corev1.PersistentVolumeClaim, known bool) {
-	if hasNoNodes := len(in.old.Status.NodeIDs) == 0; hasNoNodes || in.related.PVCsByName == nil {
+	if hasNoNodes := len(in.old.Status.NodeIDs) == 0; hasNoNodes || in.related.PVCsByName == nil || nodepool.HasUnknownStorage(in.old) {
 		return nil, hasNoNodes && in.old.Status.ObservedGeneration > 0
 	}
 	storage := &apiv1.Storage{SingleVolume: in.pool.Spec.Storage.SingleVolume, Volumes: []apiv1.SingleVolume{v.SingleVolume}}
