@@ -46,6 +46,10 @@ func TestHelmReleasesGrowAndRollBackACluster(t *testing.T) {
 				c.deploy(h, longer)
 				c.isRefusedBy(c.runHelm(h, "rollback", name), "topic-partitions-shrink")
 				c.await(time.Minute, c.retentionIs(orders, year, false))
+				if h.name == "helm3" {
+					// Helm 3 patches a custom resource with the difference from the last manifest, even if that was refused.
+					c.deploy(h, longer)
+				}
 				c.deploy(h, values)
 				c.await(time.Minute, c.retentionIs(orders, month, false))
 				c.await(time.Minute, c.hasReplicasInSync(orders.name, 3))
