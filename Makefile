@@ -243,6 +243,7 @@ test-long: test-simulations test-tools ## Run the simulations, most other integr
 test-long-integration: test-assets
 	$(ON_REAL_PARTS) -skip '$(QUICK_INTEGRATION)|$(NIGHTLY_TOPICS)|$(NIGHTLY_TLS)|$(NIGHTLY_CHECK)' ./test/integration $(TEST_SUPPORT)
 	go test -C test/flux $(LIMIT) .
+	go test -C test/nodeagent $(TEST_FLAGS) ./agent
 
 # These run beside the integration tests, one at a time.
 test-long-clusters: test-assets

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
@@ -28,22 +29,31 @@ func (a *Agent) register(ctx context.Context) error {
 			corev1.LabelArchStable: "amd64",
 		}}}
 		maps.Copy(node.Labels, n.Labels)
-		made, err := a.Client.CoreV1().Nodes().Create(ctx, node, metav1.CreateOptions{})
-		if apierrors.IsAlreadyExists(err) {
-			made, err = a.Client.CoreV1().Nodes().Get(ctx, n.Name, metav1.GetOptions{})
-		}
-		if err != nil {
+		if err := a.registerNode(ctx, node); err != nil {
 			return fmt.Errorf("registering node %s: %w", n.Name, err)
-		}
-		made.Status = a.nodeStatus(n.Name)
-		if _, err := a.Client.CoreV1().Nodes().UpdateStatus(ctx, made, metav1.UpdateOptions{}); err != nil {
-			return fmt.Errorf("writing the status of node %s: %w", n.Name, err)
 		}
 		if err := a.renew(ctx, n.Name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// registerNode creates a node and writes its status. It retries conflicts, because the controller manager also changes a new node.
+func (a *Agent) registerNode(ctx context.Context, node *corev1.Node) error {
+	nodes := a.Client.CoreV1().Nodes()
+	if _, err := nodes.Create(ctx, node, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+		return err
+	}
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		stored, err := nodes.Get(ctx, node.Name, metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		stored.Status = a.nodeStatus(node.Name)
+		_, err = nodes.UpdateStatus(ctx, stored, metav1.UpdateOptions{})
+		return err
+	})
 }
 
 func (a *Agent) nodeStatus(name string) corev1.NodeStatus {
