@@ -3,15 +3,18 @@ package integration
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -73,6 +76,7 @@ func TestWebhooksDoNotBlockDeletingTopicsOrNamespacesWhileTheOperatorIsStopped(t
 			}
 		}
 	})
+	t.Run("only Strimzi can write its automatic rebalance", func(t *testing.T) { onlyStrimzisRebalanceIsAdmitted(t, in.ControlPlane, "kafka") })
 	t.Run("a finalizer is taken off by hand", func(t *testing.T) {
 		if err := c.Delete(ctx, topic); err != nil {
 			t.Fatal(err)
@@ -91,6 +95,66 @@ func TestWebhooksDoNotBlockDeletingTopicsOrNamespacesWhileTheOperatorIsStopped(t
 		}
 		gone(t, c, ns)
 	})
+}
+
+// accountClient returns a client for a ServiceAccount that may write these resources of Strimzi in its namespace.
+func accountClient(t *testing.T, cp *harness.ControlPlane, ns, name string, resources ...string) client.Client {
+	t.Helper()
+	meta := metav1.ObjectMeta{Namespace: ns, Name: name}
+	role := &rbacv1.Role{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{
+		{APIGroups: []string{apiv1.Group}, Resources: resources, Verbs: []string{"get", "create", "update", "patch", "delete"}},
+	}}
+	binding := &rbacv1.RoleBinding{ObjectMeta: meta, RoleRef: rbacv1.RoleRef{Kind: "Role", Name: name},
+		Subjects: []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: ns, Name: name}}}
+	config := rest.CopyConfig(cp.Config)
+	config.Impersonate.UserName = "system:serviceaccount:" + ns + ":" + name
+	c, err := client.New(config, client.Options{Scheme: harness.Scheme()})
+	if err := errors.Join(err, cp.Client.Create(t.Context(), role), cp.Client.Create(t.Context(), binding)); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// onlyStrimzisRebalanceIsAdmitted makes the requests of Strimzi's KafkaAutoRebalancingReconciler while the operator is stopped.
+func onlyStrimzisRebalanceIsAdmitted(t *testing.T, cp *harness.ControlPlane, ns string) {
+	ctx := t.Context()
+	operator := accountClient(t, cp, ns, "cluster-operator", "kafkarebalances", "kafkas/status")
+	pipeline := accountClient(t, cp, ns, "pipeline", "kafkarebalances", "kafkas")
+	automatic := &apiv1.KafkaRebalance{ObjectMeta: metav1.ObjectMeta{
+		Namespace: ns, Name: "my-cluster-auto-rebalancing-remove-brokers", Finalizers: []string{apiv1.FinalizerAutoRebalance},
+		Labels: map[string]string{apiv1.LabelCluster: "my-cluster"}, Annotations: map[string]string{apiv1.AnnotationRebalanceAutoApproval: "true"},
+	}}
+	automatic.Spec.Mode, automatic.Spec.Brokers = apiv1.ModeRemoveBrokers, append(automatic.Spec.Brokers, 3)
+	ordinary, owned := automatic.DeepCopy(), automatic.DeepCopy()
+	ordinary.Finalizers = nil
+	owned.OwnerReferences = []metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: "my-cluster", UID: "a"}}
+	for name, request := range map[string]struct {
+		by        client.Client
+		rebalance *apiv1.KafkaRebalance
+	}{
+		"a pipeline's copy": {pipeline, automatic}, "an administrator's copy": {cp.Client, automatic},
+		"an ordinary rebalance": {operator, ordinary}, "a rebalance with an owner": {operator, owned},
+	} {
+		eventually(t, func() error { // until the roles are in effect
+			if err := request.by.Create(ctx, request.rebalance.DeepCopy(), client.DryRunAll); !strings.Contains(fmt.Sprint(err), "failed calling webhook") {
+				return errors.Join(fmt.Errorf("%s does not wait for Sluice", name), err)
+			}
+			return nil
+		})
+	}
+
+	if err := operator.Create(ctx, automatic); err != nil {
+		t.Fatal(err)
+	}
+	for _, patch := range []string{
+		`{"metadata":{"annotations":{"strimzi.io/rebalance":"refresh"}},"spec":{"brokers":[2,3]}}`,
+		`{"metadata":{"annotations":{"strimzi.io/rebalance":null}}}`,
+		`{"metadata":{"finalizers":null}}`,
+	} {
+		if err := operator.Patch(ctx, automatic, client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
+			t.Errorf("%s: %v", patch, err)
+		}
+	}
 }
 
 // gone waits until an object does not exist.

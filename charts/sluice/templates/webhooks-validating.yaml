@@ -46,6 +46,13 @@ webhooks:
           object.?spec != oldObject.?spec ||
           object.metadata.?labels != oldObject.metadata.?labels ||
           object.metadata.?annotations != oldObject.metadata.?annotations
+      {{- if eq $resource "kafkarebalances" }}
+      # Strimzi's scaling must not wait for Sluice. Anyone can set its finalizer, so a permission identifies Strimzi. Sluice's own rebalances have an owner.
+      - name: is-not-an-automatic-rebalance-of-strimzi
+        expression: >-
+          object == null || !("strimzi.io/auto-rebalancing" in object.metadata.?finalizers.orValue([])) || has(object.metadata.ownerReferences) ||
+          !request.userInfo.username.startsWith("system:serviceaccount:") || !authorizer.group("kafka.strimzi.io").resource("kafkas").subresource("status").namespace(request.namespace).check("update").allowed()
+      {{- end }}
     failurePolicy: {{ has $resource $optional | ternary "Ignore" $failurePolicy }}
     matchPolicy: Equivalent
     sideEffects: None
