@@ -170,8 +170,7 @@ func decideWhileIdle(in Input) Decision {
 			RemovesRebalanceAnnotation: refreshRequested, Why: "a proposal is being made"}
 	}
 	if state == apiv1.RebalanceProposalReady && IsApproved(r) {
-		approvedByUser := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
-		return Decision{Verb: Move, NextState: apiv1.RebalanceReady, RemovesRebalanceAnnotation: approvedByUser, Why: "it was approved"}
+		return Decision{Verb: Move, NextState: apiv1.RebalanceReady, RemovesRebalanceAnnotation: r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove, Why: "it was approved"}
 	}
 	completedAction := ""
 	if state == apiv1.RebalanceStopped {

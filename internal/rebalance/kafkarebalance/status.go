@@ -56,12 +56,10 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 // with two state conditions (rebalanceStateCondition in its KafkaRebalanceUtils).
 func healthConditionType(r *apiv1.KafkaRebalance, state apiv1.Condition) string {
 	switch s := apiv1.RebalanceState(state.Type); {
-	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused:
+	case s == apiv1.RebalanceReady, s == apiv1.RebalanceStopped, s == apiv1.RebalancePaused, s == apiv1.RebalanceProposalReady && !IsApproved(r):
 		return ""
 	case s == apiv1.RebalanceNotReady && state.Reason != ReasonClusterMissing, state.Reason == ReasonProposalUnreadable:
 		return apiv1.ConditionStalled
-	case s == apiv1.RebalanceProposalReady && !IsApproved(r):
-		return ""
 	}
 	return apiv1.ConditionReconciling
 }

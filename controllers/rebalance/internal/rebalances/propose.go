@@ -54,7 +54,10 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	}
 	r.recordStateEvent(report, "")
 	r.pruneOldProposals(ctx)
-	return r.requeueDelayFor(report.State), nil
+	if report.State == apiv1.RebalanceProposalReady && kafkarebalance.IsApproved(r.Rebalance) {
+		return driver.Immediately, nil
+	}
+	return 0, nil
 }
 
 // refuseRequest reports a request that cannot be planned.
@@ -83,14 +86,6 @@ func (r *reconciliation) pruneOldProposals(ctx context.Context) {
 	if err := r.store.PrunePlans(ctx, r.configMaps(), r.parseSessionID().PlanLocation); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
-}
-
-// requeueDelayFor is how long after entering a state a KafkaRebalance is reconciled again. Zero means not until it changes.
-func (r *reconciliation) requeueDelayFor(state apiv1.RebalanceState) time.Duration {
-	if state == apiv1.RebalanceProposalReady && r.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
-		return driver.Immediately
-	}
-	return 0
 }
 
 // makeCheckedProposal has the engine (Sluice's planner or Cruise Control) make a proposal. The returned Offer has that
