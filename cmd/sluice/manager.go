@@ -26,6 +26,7 @@ import (
 	"github.com/sluice-kafka/sluice/certs"
 	"github.com/sluice-kafka/sluice/controllers"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -47,6 +48,7 @@ func restConfig(opts options.Operator) (*rest.Config, error) {
 		return nil, fmt.Errorf("finding the API server (with --kubeconfig, $KUBECONFIG or the ServiceAccount of the pod): %w", err)
 	}
 	config.UserAgent = "sluice/" + currentVersion()
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return served.PreferV1beta2{Next: next} })
 	config.QPS, config.Burst = opts.KubeAPIQPS, opts.KubeAPIBurst
 	if opts.KubeAPIQPS == 0 {
 		// A negative value turns off client-side rate limiting. Zero would select client-go's default limit.

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -281,4 +283,13 @@ func TestUnapprovedProposalCannotBeExecutedByADowngradedOperator(t *testing.T) {
 	}
 	e.set(apiv1.AnnotationRebalanceApprove, id)
 	e.untilReady()
+}
+
+func TestApprovalCommandNamesV1beta2WhileThatVersionIsServed(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.must(e.store.Create(t.Context(), &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "kafka.strimzi.io/v1beta2", "kind": apiv1.KindKafka, "metadata": map[string]any{"namespace": "kafka", "name": "my-cluster"},
+	}}))
+	e.request("full")
+	e.wantSaid("kubectl annotate kafka.v1beta2.kafka.strimzi.io my-cluster ")
 }

@@ -135,3 +135,12 @@ func dropObservedNumbers(topics *unstructured.Unstructured) error {
 	}
 	return nil
 }
+
+// AddV1beta2 makes a CRD store v1beta2 and serve both versions without conversion, as Strimzi 0.49 to 0.51 do. Unlike v1, the added
+// version keeps every field.
+func AddV1beta2(crd *unstructured.Unstructured) {
+	v1, v1beta2 := versionOf(crd), versionOf(crd.DeepCopy())
+	v1["storage"] = false
+	v1beta2["name"], v1beta2["deprecated"], v1beta2["schema"] = "v1beta2", true, map[string]any{"openAPIV3Schema": anyObject()}
+	crd.Object["spec"].(map[string]any)["versions"] = []any{v1, v1beta2}
+}

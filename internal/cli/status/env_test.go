@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -70,12 +71,14 @@ type fakeKubernetes struct {
 	reader client.Reader
 	// refuse, if set, returns the error with which a request fails, or nil to let it succeed.
 	refuse func(Query) error
+	// v1beta2Error is the result of a list in that version.
+	v1beta2Error error
 }
 
 func newKubernetes(t *testing.T, changed ...changes) *fakeKubernetes {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	if err := errors.Join(clientgoscheme.AddToScheme(scheme), apiv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), apiextensionsv1.AddToScheme(scheme), apiv1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	for _, kind := range []schema.GroupVersionKind{apiv1.GroupVersion.WithKind(apiv1.KindKafkaUser), {Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}} {
@@ -102,7 +105,7 @@ func newKubernetes(t *testing.T, changed ...changes) *fakeKubernetes {
 			builder.WithObjects(&unstructured.Unstructured{Object: object})
 		}
 	}
-	return &fakeKubernetes{builder.Build(), func(Query) error { return nil }}
+	return &fakeKubernetes{builder.Build(), func(Query) error { return nil }, ErrNotFound}
 }
 
 func (k *fakeKubernetes) Now() time.Time { return now }
@@ -116,6 +119,9 @@ func (k *fakeKubernetes) Get(ctx context.Context, q Query, into Object) error {
 }
 
 func (k *fakeKubernetes) List(ctx context.Context, q Query, into ObjectList) error {
+	if into.GetObjectKind().GroupVersionKind().Version == "v1beta2" {
+		return k.v1beta2Error
+	}
 	if err := k.refuse(q); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -39,7 +40,8 @@ type input struct {
 	foundAllOperators, kafkasWereRead bool
 	// forbiddenNamespace is the namespace in which the operator is expected. It is set only if the user may not list Deployments
 	// there.
-	forbiddenNamespace string
+	forbiddenNamespace             string
+	mayServeV1beta2, storesV1beta2 bool
 }
 
 // cluster holds a Kafka and the objects that refer to it with the label strimzi.io/cluster.
@@ -90,6 +92,11 @@ func gather(ctx context.Context, api Kubernetes, opts Options) (*input, error) {
 	if in.kafkasWereRead = r.answeredOrRecordFailure("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
 		return nil, err
 	}
+	oldKafkas := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: apiv1.Group + "/v1beta2", Kind: "KafkaList"}}
+	if in.mayServeV1beta2 = !errors.Is(api.List(ctx, q, oldKafkas), ErrNotFound); in.mayServeV1beta2 {
+		crd, _ := get[apiextensionsv1.CustomResourceDefinition](ctx, r.ignoringFailures(), Query{Resource: "customresourcedefinitions", Name: "kafkas." + apiv1.Group}).Get()
+		in.storesV1beta2 = crd != nil && slices.Contains(crd.Status.StoredVersions, "v1beta2")
+	}
 	in.readOperators(ctx, r)
 	in.readClusters(ctx, r, kafkas.Items)
 	if opts.Name != "" && len(in.clusters) == 0 && in.kafkasWereRead {
@@ -139,7 +146,7 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	clusterFor := func(namespace, name string) *cluster {
 		key := types.NamespacedName{Namespace: namespace, Name: name}
 		if byName[key] == nil {
-			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags}, name: name, kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead}
+			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags, in.mayServeV1beta2}, name: name, kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead}
 			if i := slices.IndexFunc(in.operators, func(o *operator) bool { return o.watches(namespace) }); i >= 0 {
 				c.operator = in.operators[i]
 			}

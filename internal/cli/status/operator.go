@@ -48,7 +48,7 @@ func newOperator(d *appsv1.Deployment, kubectlFlags []string) *operator {
 	if i < 0 {
 		return nil
 	}
-	o := &operator{kubectl: kubectl{d.Namespace, kubectlFlags}, deployment: d, image: containers[i].Image, args: map[string]string{}}
+	o := &operator{kubectl: kubectl{namespace: d.Namespace, flags: kubectlFlags}, deployment: d, image: containers[i].Image, args: map[string]string{}}
 	for _, arg := range containers[i].Args {
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		if !hasValue {

@@ -15,7 +15,7 @@ import (
 type Report struct {
 	Operators []Operator      `json:"operators"`
 	Clusters  []ClusterReport `json:"clusters"`
-	// Notes say why there is no operator or no cluster to show.
+	// Notes say why there is no operator or no cluster to show, and whether Strimzi still stores v1beta2.
 	Notes []Item `json:"notes,omitempty"`
 	// FailedRequests lists the requests that were forbidden or that failed.
 	FailedRequests []FailedRequest `json:"unread,omitempty"`
@@ -181,6 +181,9 @@ func (in *input) report() *Report {
 		}
 		r.Notes = append(r.Notes, Item{Reason: "NoClusters", Message: message})
 	}
+	if in.storesV1beta2 {
+		r.Notes = append(r.Notes, Item{Reason: "OldAPIVersionStored", Message: "Strimzi's CRDs still store v1beta2, so a write through v1 can erase settings. See docs/guides/upgrade.md#upgrading-strimzi"})
+	}
 	return r
 }
 
@@ -194,13 +197,17 @@ func describeScope(namespace string) string {
 // kubectl builds the kubectl commands that the report suggests for one namespace. flags are appended to each command, and select
 // the kubeconfig and the context.
 type kubectl struct {
-	namespace string
-	flags     []string
+	namespace   string
+	flags       []string
+	usesV1beta2 bool
 }
 
 // step returns a Step with the command `kubectl VERB KIND NAME -n NAMESPACE EXTRA_ARGS...`. name may be empty. Callers must take
 // name from an object that Kubernetes has stored: such a name cannot begin with a dash, so kubectl cannot mistake it for a flag.
 func (k kubectl) step(advice, verb, kind, name string, extraArgs ...string) Step {
+	if k.usesV1beta2 && (kind == "kafka" || kind == "kafkanodepool") {
+		kind += ".v1beta2." + apiv1.Group // kubectl prefers v1, which erases fields: see served.PreferV1beta2
+	}
 	args := slices.DeleteFunc([]string{verb, kind, name, "-n", k.namespace}, func(arg string) bool { return arg == "" })
 	return k.clusterScopedStep(advice, append(args, extraArgs...)...)
 }

@@ -240,3 +240,29 @@ func TestHealthIsShownAsUnavailableIfTheKafkaResourceWarnsOfOfflinePartitions(t 
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestCommandsNameV1beta2WhileItIsServedAndANoteSaysThatItIsStored(t *testing.T) {
+	steps := []string{"RebalanceFailed", "kubectl scale kafkanodepool.v1beta2.kafka.strimzi.io brokers -n kafka --replicas=4"}
+	for name, test := range map[string]struct {
+		stored, forbidden string
+		v1beta2Error      error
+		notes             []string
+	}{
+		"not converted":            {stored: "v1beta2", notes: []string{"OldAPIVersionStored"}},
+		"partly converted":         {stored: "v1beta2, v1", notes: []string{"OldAPIVersionStored"}},
+		"converted":                {stored: "v1"},
+		"the CRDs may not be read": {stored: "v1beta2", forbidden: "customresourcedefinitions"},
+		"the versions are unknown": {stored: "v1", v1beta2Error: errors.New("timeout")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			k := newKubernetes(t, changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed}}`,
+				"crd": `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
+					metadata: {name: kafkas.kafka.strimzi.io, namespace: ""}, status: {storedVersions: [` + test.stored + `]}}`})
+			k.refuse, k.v1beta2Error = forbid(test.forbidden), test.v1beta2Error
+			r := k.report(t)
+			if got, want := outline(r), slices.Concat(test.notes, steps); !slices.Equal(got, want) || len(r.FailedRequests) > 0 {
+				t.Errorf("got %q and the failed requests %v, want %q", got, r.FailedRequests, want)
+			}
+		})
+	}
+}

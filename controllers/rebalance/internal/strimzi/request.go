@@ -5,6 +5,10 @@ import (
 	"errors"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
@@ -72,8 +76,13 @@ func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Propos
 		}
 		s.Request.ID = s.Stored.PlanLocation.ID()
 		s.Request.PlannedForBrokers = s.BrokerChanges.Staying
+		kind := "kafka.v1beta2." + apiv1.Group // kubectl prefers v1, which erases fields: see served.PreferV1beta2
+		old := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: apiv1.Group + "/v1beta2", Kind: apiv1.KindKafka}}
+		if err := s.env.Live.Get(ctx, driver.Key{Namespace: s.kafka.Namespace, Name: s.kafka.Name}, old); meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
+			kind = "kafka"
+		}
 		s.Request.Message += "; to start: " +
-			words.Kubectl("annotate", "kafka", []string{s.kafka.Name}, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove+"="+s.Request.ID, "--overwrite")
+			words.Kubectl("annotate", kind, []string{s.kafka.Name}, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove+"="+s.Request.ID, "--overwrite")
 	}
 	return s.writeRequest(ctx, driver.EventReasonForState(s.Request.State))
 }
