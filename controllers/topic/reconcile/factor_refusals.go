@@ -57,8 +57,8 @@ func (r *factorRefusals) recordAndCheckGraceOver(f refusedFactor, now time.Time)
 }
 
 // explainRefusal returns the problem to report if Kafka refused to create a topic or partitions. If Kafka refused the replication
-// factor while some brokers are cordoned or being drained, the message names these brokers. The request is then also retried
-// with a backoff, because the brokers may accept replicas again later.
+// factor while some brokers are cordoned or being drained, the message names these brokers. A refused factor is always retried
+// with a backoff, and is no fault: the same release may be adding the brokers, and Helm 4 fails a release with a stalled resource.
 func (r *reconciliation) explainRefusal(ctx context.Context, w *workItem, err error) *topicplan.Problem {
 	problem := kafkaProblem(err)
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) {
@@ -66,8 +66,8 @@ func (r *reconciliation) explainRefusal(ctx context.Context, w *workItem, err er
 	}
 	if shortage := r.describeBrokerShortage(ctx); shortage != "" {
 		problem.Message += ". " + shortage
-		w.requeue.retryAndUpdateConditions = true
 	}
+	w.requeue.retryAndUpdateConditions = true
 	return problem
 }
 

@@ -91,10 +91,10 @@ func TestStatusListsTheCordonedBrokersWhenKafkaRejectsTheReplicationFactor(t *te
 		wantTries int
 	}{
 		"while brokers are cordoned":            {ofAKafka, ptr.To(brokers(ptr.To(true))), "scale-down is in progress or somebody cordoned them: 2 10", 7},
-		"while none is":                         {ofAKafka, ptr.To(brokers(ptr.To(false))), "INVALID_REPLICATION_FACTOR", 1},
-		"while it is not known whether any is":  {ofAKafka, ptr.To(brokers(nil)), "INVALID_REPLICATION_FACTOR", 1},
-		"while nothing is published":            {ofAKafka, nil, "INVALID_REPLICATION_FACTOR", 1},
-		"in a cluster that Sluice does not run": {func(*env) {}, ptr.To(brokers(ptr.To(true))), "INVALID_REPLICATION_FACTOR", 1},
+		"while none is":                         {ofAKafka, ptr.To(brokers(ptr.To(false))), "INVALID_REPLICATION_FACTOR", 7},
+		"while it is not known whether any is":  {ofAKafka, ptr.To(brokers(nil)), "INVALID_REPLICATION_FACTOR", 7},
+		"while nothing is published":            {ofAKafka, nil, "INVALID_REPLICATION_FACTOR", 7},
+		"in a cluster that Sluice does not run": {func(*env) {}, ptr.To(brokers(ptr.To(true))), "INVALID_REPLICATION_FACTOR", 7},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, test.change)

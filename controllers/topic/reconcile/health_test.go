@@ -23,7 +23,7 @@ func TestGitOpsToolsCanTellTemporaryErrorsFromPermanentErrors(t *testing.T) {
 	e.elapse(10 * time.Minute)
 	e.WantReason("busy", apiv1.ReasonKafkaError)
 	for name, want := range map[string]gitops.Health{
-		"good": gitops.Healthy, "busy": gitops.Progressing, "shrunk": gitops.Failed, "huge": gitops.Failed, "second": gitops.Failed,
+		"good": gitops.Healthy, "busy": gitops.Progressing, "shrunk": gitops.Failed, "huge": gitops.Progressing, "second": gitops.Failed,
 		"paused": gitops.LeftAlone, "unmanaged": gitops.LeftAlone,
 	} {
 		gitops.Want(t, name, e.Get(name), want)
