@@ -48,6 +48,9 @@ func sluiceActsOn(object metav1.Object, cluster *apiv1.Kafka) bool {
 // deferToCRD turns each refusal of a newer field or value into a warning. A list item that seems incomplete counts too if it has
 // a newer field, as a volume with a new source does. Rules that need more than the manifest guard what exists, and still refuse.
 func deferToCRD(r rule.Result, newer map[string]bool) rule.Result {
+	if len(newer) == 0 {
+		return r
+	}
 	for i, f := range r.Refusals {
 		if path := f.Path.String(); RuleOf(f).Needs == rule.NeedsManifests && (newer[path] || f.Value == "" && strings.HasSuffix(path, "]") && newer[path+".*"]) {
 			r.Refusals[i].Severity, r.Refusals[i].Message = rule.Warn, "the installed CRD allows this, but Sluice does not know it, and leaves the check to Strimzi"
