@@ -30,10 +30,22 @@ func Of(observation observed.Cluster) *Cluster {
 }
 
 // highestFactor returns the highest replication factor with the first topic that has it, or nil if there are no partitions.
+//
+// When a reassignment ends, the controller stops listing it while a broker may still report the old and the new replicas
+// together, the new ones out of sync. Replicas beyond those of the topic's other partitions therefore count only if they are
+// in sync or are being added.
 func highestFactor(partitions []observed.Partition) (highest *TopicFactor) {
+	lowest := map[string]int{}
 	for i := range partitions {
 		p := &partitions[i]
-		if n := int64(len(p.Replicas) - len(p.Removing)); n > 0 && (highest == nil || n > highest.Factor) {
+		if n := len(p.Replicas) - len(p.Removing); n > 0 && (lowest[p.Topic] == 0 || n < lowest[p.Topic]) {
+			lowest[p.Topic] = n
+		}
+	}
+	for i := range partitions {
+		p := &partitions[i]
+		certain := max(lowest[p.Topic], len(p.InSync)+len(p.Adding))
+		if n := int64(min(len(p.Replicas)-len(p.Removing), certain)); n > 0 && (highest == nil || n > highest.Factor) {
 			highest = &TopicFactor{Topic: p.Topic, Factor: n}
 		}
 	}
