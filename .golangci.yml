@@ -1,8 +1,7 @@
 version: "2"
 run:
-  # With an empty build cache, the linter first compiles Kubernetes for test/controlplane, which is slow on two cores.
+  # With an empty build cache, the linter first compiles all dependencies, which is slow on two cores.
   timeout: 45m
-  build-tags: [strimzi, kubernetes, kafka3, traffic, gitops, gate]
 linters:
   default: none
   enable:

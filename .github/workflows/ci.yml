@@ -3,7 +3,6 @@ on:
   pull_request:
   push:
     branches: [main]
-  workflow_call:
 permissions:
   contents: read
 jobs:
@@ -11,7 +10,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [.ci/run, make test-release, make test-install]
+        command: [.ci/run, make test-all SUBJECT=release, make test-all SUBJECT=install SLUICE_PREBUILT=true]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

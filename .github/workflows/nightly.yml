@@ -1,4 +1,4 @@
-# Runs the suites that are too slow for a pull request. A release requires them, too.
+# Runs everything that a release requires.
 name: nightly
 on:
   schedule:
@@ -11,24 +11,9 @@ defaults:
   run:
     shell: bash
 jobs:
-  ci:
-    uses: ./.github/workflows/ci.yml
-  suite:
-    name: ${{ matrix.target }} ${{ matrix.strimzi }}
-    strategy:
-      fail-fast: false
-      matrix:
-        # test-permissions runs all integration and end-to-end tests, including test-docs and test-install.
-        target: [vulnerabilities, test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-gate, test-gitops, test-kafka3, test-traffic, fuzz, bench]
-        include:
-          - {target: test-protection, strimzi: 1.2.0, kafka: 4.3.1}
-          - {target: test-strimzi, strimzi: 1.2.0, kafka: 4.3.1}
-          # The last version without templatedVolumes and cordons. The Makefile selects the tests for it.
-          - {target: test-strimzi, strimzi: 1.1.0, kafka: 4.3.0}
+  checks:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
-    env:
-      SLUICE_PREBUILT: "false"
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -39,45 +24,67 @@ jobs:
           go-version: 1.26.x
           check-latest: true
           cache-dependency-path: "**/go.sum"
-      - name: Prepare the machine
-        run: |
-          sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-          sudo apt-get update
-          sudo apt-get install --yes tmux tini net-tools
-          echo "JAVA_HOME=$JAVA_HOME_21_X64" >> "$GITHUB_ENV"
-          mkdir "$RUNNER_TEMP/bin"
-          for tool in crane helm; do ln -s "$(make -s "$tool-path" | tail -n 1)" "$RUNNER_TEMP/bin/$tool"; done
-          printf '%s\n' "$JAVA_HOME_21_X64/bin" "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
-      - name: Unpack Strimzi's images and its chart
-        if: matrix.strimzi
-        env:
-          VERSION: ${{ matrix.strimzi }}
-          KAFKA: ${{ matrix.kafka }}
-        run: |
-          mkdir "$RUNNER_TEMP/strimzi"
-          cd "$RUNNER_TEMP/strimzi"
-          crane export "quay.io/strimzi/operator:$VERSION" - | tar -x --strip-components=1 opt/strimzi
-          crane export "quay.io/strimzi/kafka:$VERSION-kafka-$KAFKA" - | tar -x --strip-components=1 opt/kafka
-          helm pull oci://quay.io/strimzi-helm/strimzi-kafka-operator --version "$VERSION" --untar
-          echo "STRIMZI_HOME=$PWD" >> "$GITHUB_ENV"
-      - name: Install micromamba, which fetches Argo CD and Helm 3
-        if: matrix.target == 'test-gitops' || matrix.target == 'test-protection'
-        run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
-          ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" "$RUNNER_TEMP/bin/micromamba"
-      # The tests' own node needs cgroup v1, which these runners lack.
-      - name: Start kind with a registry and cert-manager
-        if: matrix.target == 'test-kubernetes'
-        run: |
-          kind create cluster --name test --wait 5m --config - <<'END'
-          apiVersion: kind.x-k8s.io/v1alpha4
-          kind: Cluster
-          nodes:
-            - role: control-plane
-              extraPortMappings: [{containerPort: 5000, hostPort: 5000, listenAddress: 127.0.0.1}]
-          END
-          docker run --detach --network container:test-control-plane registry:3
-          helm install cert-manager oci://quay.io/jetstack/charts/cert-manager --namespace cert-manager --create-namespace --wait \
-            --version "$(go list -m -f '{{.Version}}' github.com/cert-manager/cert-manager)" --set crds.enabled=true
-          printf '%s\n' CONTEXT=kind-test IMAGE=localhost:5000/sluice 'SCENES=TestQuickStart|TestCluster|TestKafkaUpgrade' >> "$GITHUB_ENV"
-      - run: make ${{ matrix.target }}
+      - run: make --keep-going verify lint chart vulnerabilities
+  test-all:
+    name: ${{ matrix.shard }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # A test in test/suite/run checks that each test is in exactly one shard.
+        shard:
+          - SUBJECT=admission,operator,harness
+          - SUBJECT=clusters
+          - SUBJECT=docs
+          - SUBJECT=health,traffic
+          - SUBJECT=install,gitops
+          - SUBJECT=kafka,tls
+          - SUBJECT=kubernetes
+          - SUBJECT=machines
+          - SUBJECT=protection,topics
+          - SUBJECT=rebalance
+          - SUBJECT=release
+          - SUBJECT=scaling
+          - SUBJECT=strimzi,older-strimzi SHARD=1/2
+          - SUBJECT=strimzi,older-strimzi SHARD=2/2
+        # These runners lack cgroup v1, so a maintainer runs this shard before a release.
+        exclude:
+          - shard: SUBJECT=machines
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/prepare-tests
+        with:
+          shard: ${{ matrix.shard }}
+      - run: make test-all ${{ matrix.shard }}
+      - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        if: ${{ !cancelled() }}
+        with:
+          name: results-${{ strategy.job-index }}
+          path: |
+            out/tests/*/*/calls
+            out/tests/**/log
+            out/tests/**/_artifacts/**/*.log
+            !out/tests/**/nodes/**
+  permissions:
+    needs: test-all
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+        with:
+          path: out/tests
+          merge-multiple: true
+      - run: mkdir out/calls && cp out/tests/*/*/calls/* out/calls && go run ./test/permissions out/calls

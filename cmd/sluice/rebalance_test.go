@@ -152,7 +152,7 @@ func testTwoSignals(t *testing.T, signals ...os.Signal) {
 	defer signal.Stop(caught)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	child := exec.CommandContext(ctx, os.Args[0], "-test.run=TestFirstAndSecondSignalCancelSeparateContexts$")
+	child := exec.CommandContext(ctx, os.Args[0], "-test.run=^"+t.Name()+"$")
 	child.Env = append(os.Environ(), "SLUICE_TEST_SIGNALS=1")
 	out, err := child.StdoutPipe()
 	if err != nil {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
@@ -17,17 +16,16 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-var walks = flag.Uint64("walks", 5, "number of random walks of TestWalk")
 
 // TestWalk applies a random sequence of user changes and of Kubernetes and Kafka faults, and checks each write of the
 // operator. In the end, the cluster must equal a new one that is built from the final manifests. The clusters of odd seeds
-// have cert-manager. `-run 'TestWalk/seed=3$'` repeats a single walk; a higher seed needs more -walks.
+// have cert-manager. `-run 'TestWalk/seed=3$'` repeats a single walk; a higher seed needs more ROUNDS.
 func TestWalk(t *testing.T) {
 	t.Parallel()
 	const steps = 60
-	for seed := range *walks {
+	for seed := range suite.Rounds(t, 5, 300) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			r, w := rand.New(rand.NewPCG(seed, 1)), newWalk(t, seed%2 == 1)

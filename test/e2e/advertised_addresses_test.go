@@ -13,11 +13,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestAdvertisedAddressFollowsTheAddressOfTheKubernetesNode reads the address from the broker's metadata, and checks it against the
 // certificate. The nodes have no kube-proxy, so the client connects to the pod.
 func TestAdvertisedAddressFollowsTheAddressOfTheKubernetesNode(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{
 		brokers: 1, encrypted: true, nodes: map[string]map[string]string{"node-a": {}},
 		installed: func(c *cluster) { c.args = []string{"--cluster-resync-interval=10s"} },

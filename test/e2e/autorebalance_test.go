@@ -15,19 +15,19 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestAutoRebalanceMovesReplicasWhenAClusterIsScaled scales a cluster under load and moves no replicas by hand.
 func TestAutoRebalanceMovesReplicasWhenAClusterIsScaled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Scaling)
 	scalesByItself(t, kafka.DefaultVersion)
 }
 
 // TestAutoRebalanceWorksOnNonDefaultKafkaVersions repeats TestAutoRebalanceMovesReplicasWhenAClusterIsScaled on all other Kafka
 // versions, one of which does not support cordons.
 func TestAutoRebalanceWorksOnNonDefaultKafkaVersions(t *testing.T) {
-	if !allVersions() {
-		t.Skip("this takes long; SLUICE_KAFKA_VERSIONS=all runs it")
-	}
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	for _, version := range kafka.Versions() {
 		if version != kafka.DefaultVersion {
 			t.Run(version, func(t *testing.T) { scalesByItself(t, version) })
@@ -101,6 +101,7 @@ func (c *cluster) threeToFour() {
 // backInTheMiddle adds a broker, and removes it and another one while it is being
 // filled.
 func (c *cluster) backInTheMiddle() {
+	suite.Scene(c.t, suite.Nightly)
 	since, before, factors := c.ledger(), c.running(), c.factors()
 	c.slowly()
 	c.scale("brokers", 5)
@@ -118,6 +119,7 @@ func (c *cluster) backInTheMiddle() {
 
 // twoPools removes brokers of two pools: one plan empties all of them.
 func (c *cluster) twoPools() {
+	suite.Scene(c.t, suite.Nightly)
 	c.scale("brokers", 4)
 	c.await(3*time.Minute, c.nodeIDsAre("brokers", 0, 1, 2, 3))
 	create(c.t, c.client, newPool("others", 1, apiv1.RoleBroker))

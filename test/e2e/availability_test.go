@@ -14,11 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestAdmissionKeepsWorkingWhenOperatorReplicasStopInTurn ends the replicas of the operator in turn, while resources are
 // admitted.
 func TestAdmissionKeepsWorkingWhenOperatorReplicasStopInTurn(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install)
 	// The API server then keeps its connections to a pod that has left the Service, as it does
 	// behind kube-proxy.
 	c := startKubernetes(t, harness.ControlPlaneOptions{WithoutFeature: "WebhookRoundTripLoadBalancing"}, nil)

@@ -11,11 +11,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // demotionDuringScaling demotes broker 1 while broker 3 is being emptied. Broker 1 leads a partition that would take five minutes
 // to copy with the throttle, so the scaling lasts until the scene removes the throttle.
 func (b *beside) demotionDuringScaling() {
+	suite.Scene(b.t, suite.Nightly)
 	const (
 		demoted    = 1
 		largeTopic = "demotion-large"

@@ -25,6 +25,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // companyIssuer signs the certificates that clients see.
@@ -33,6 +34,7 @@ const companyIssuer = "company"
 // TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed deletes the Secrets, keys and issuers that certificates depend
 // on. The cluster keeps running, and a condition says for how long.
 func TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.TLS)
 	c := startCluster(t, clusterOptions{brokers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		k.Annotations[apiv1.AnnotationClusterIssuer] = companyIssuer
 	}, installed: (*cluster).createCompanyIssuer})

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // Comments on the line before a block of commands. CONTRIBUTING.md describes them.
@@ -116,6 +118,7 @@ func (b block) check(output string, result error) error {
 }
 
 func TestDocCodeBlockCheckerFailsWhenTheOutputDiffersFromThePage(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Docs)
 	const commands = "```sh\nkubectl apply\n```\n"
 	const withOutput = commands + "\n```text\nno\nsuch ... topic\n```\n"
 	failed := errors.New("exit status 1")

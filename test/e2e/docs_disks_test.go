@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const otherDisksGuide = "docs/guides/other-disks.md"
@@ -47,7 +48,8 @@ type disksCluster struct {
 	guide   []block
 }
 
-func followOtherDisksAlone(t *testing.T) {
+func TestGuideToOtherDisksWorksAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	c.mountEmptyDisk()
 	c.install()

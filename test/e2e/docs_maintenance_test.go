@@ -9,11 +9,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-// followMaintenancePages starts with a cluster that is halfway through an upgrade, for rollBack. Its brokers
+// TestMaintenancePagesWorkAsWritten starts with a cluster that is halfway through an upgrade, for rollBack. Its brokers
 // have the IDs and the volumes of the example, and each pod has a machine to itself.
-func followMaintenancePages(t *testing.T) {
+func TestMaintenancePagesWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
 	brokers := newPool("brokers", 3, apiv1.RoleBroker)
 	brokers.SetAnnotations(map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"})
 	var volumes []any

@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -33,14 +34,16 @@ func (b *beside) followTutorial(tutorial page) {
 	b.records.stopAndVerify()
 }
 
-func followTutorialBesideImitation(t *testing.T) {
+func TestTutorialWorksBesideASimulatedStrimzi(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
 	b, tutorial := prepareBesideImitation(t, strimziTutorial)
 	tutorial.after = `sluice validate -n kafka -f "$REPOSITORY/` + strimziTutorialCluster + `"`
 	b.followTutorial(tutorial)
 }
 
-// followReadme begins with the tutorial's cluster, but without authentication, because the README sets no credentials.
-func followReadme(t *testing.T) {
+// TestReadmeWorksAsWritten begins with the tutorial's cluster, but without authentication, because the README sets no credentials.
+func TestReadmeWorksAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
 	b, p := prepareBesideImitation(t, readme)
 	objects, err := harness.DecodeYAML(strings.NewReader(readPage(t, strimziTutorialCluster)))
 	if err != nil {

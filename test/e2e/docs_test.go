@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // page is a page of the manual, with the setup that its commands assume.
@@ -141,7 +142,7 @@ var (
 			kubectl wait pod my-cluster-brokers-103 -n kafka --for=create --timeout=5m
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
 		{path: "docs/guides/check.md", before: "BROKERS=100,101"},
-		{path: "docs/guides/rolling-restart.md", after: "bash -n examples/rolling-restart.sh"}, // make test-gate runs the script
+		{path: "docs/guides/rolling-restart.md", after: "bash -n examples/rolling-restart.sh"}, // an integration test runs the script
 		{path: "docs/guides/traffic.md"},
 		// This part of the page rolls back the moves that it makes.
 		{path: "docs/guides/rebalance-plans.md", until: undoHeading},
@@ -271,35 +272,35 @@ END
 done
 kubectl wait crd --all --for=condition=Established`
 
-// TestDocumentedCommandsWorkAsWrittenOnARunningCluster runs the commands of all pages as they are written.
-func TestDocumentedCommandsWorkAsWrittenOnARunningCluster(t *testing.T) {
-	t.Run("readme", followReadme)
-	t.Run("operator", func(t *testing.T) {
-		startKubernetes(t, harness.ControlPlaneOptions{}, nil).follow(pagesWithoutBrokers)
-	})
-	t.Run("brokers", func(t *testing.T) {
-		c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
-		c.mountEmptyDisk()
-		c.follow(pagesWithBrokers)
-	})
-	t.Run("tutorials", func(t *testing.T) {
-		c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
-		c.mountEmptyDisk()
-		c.follow(tutorials)
-	})
-	t.Run("maintenance", followMaintenancePages)
-	t.Run("disks", followOtherDisksAlone)
-	t.Run("strimzi", followTutorialBesideImitation)
-	t.Run("tls", func(t *testing.T) {
-		example := filepath.Join(repositoryRoot(t), "examples", "kafka-cluster.yaml")
-		startCluster(t, clusterOptions{encrypted: true, example: example}).follow(pagesWithCertManager)
-	})
+func TestPagesWithBrokersWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs, suite.StartsFirst)
+	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
+	c.mountEmptyDisk()
+	c.follow(pagesWithBrokers)
 }
 
-// TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt fails if a page has a command that
-// TestDocumentedCommandsWorkAsWrittenOnARunningCluster does not run, unless the page gives a reason, or if GitHub would cut off a
-// line of code in the README. It needs no cluster.
+func TestPagesWithoutBrokersWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
+	startKubernetes(t, harness.ControlPlaneOptions{}, nil).follow(pagesWithoutBrokers)
+}
+
+func TestTutorialsWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
+	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
+	c.mountEmptyDisk()
+	c.follow(tutorials)
+}
+
+func TestPagesWithCertManagerWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Docs)
+	example := filepath.Join(repositoryRoot(t), "examples", "kafka-cluster.yaml")
+	startCluster(t, clusterOptions{encrypted: true, example: example}).follow(pagesWithCertManager)
+}
+
+// TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt also fails if GitHub would cut off a line of code in the README.
+// It needs no cluster.
 func TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Docs)
 	paths := []string{readme}
 	if err := fs.WalkDir(os.DirFS(repositoryRoot(t)), "docs", func(path string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".md") {

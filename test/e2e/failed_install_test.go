@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestInstallationSucceedsAfterAWrongOperatorImageTagIsCorrected runs the Job that checks the image, first with an image that no
 // node has.
 func TestInstallationSucceedsAfterAWrongOperatorImageTagIsCorrected(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install)
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	get := func(args ...string) string {
 		t.Helper()

@@ -23,11 +23,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestScaleDownSurvivesRestartsAndOtherFaults scales one cluster down again and again, each time with a different fault. Each
 // scene starts with five brokers.
 func TestScaleDownSurvivesRestartsAndOtherFaults(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 5, byHand: true, installed: func(c *cluster) { c.through(g) }})
 	f := faults{gate: g}

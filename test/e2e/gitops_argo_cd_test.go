@@ -1,5 +1,3 @@
-//go:build gitops
-
 package e2e
 
 import (
@@ -20,13 +18,6 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/harness"
 )
-
-func init() {
-	preparations = append(preparations, func(ctx context.Context) error {
-		_, err := harness.Program(ctx, os.Stderr, harness.FluxApply)
-		return errors.Join(err, harness.PrepareArgoCD(ctx, os.Stderr))
-	})
-}
 
 func (c *cluster) startArgoCD() {
 	c.t.Helper()

@@ -1,5 +1,3 @@
-//go:build gitops
-
 package e2e
 
 import (

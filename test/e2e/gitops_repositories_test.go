@@ -1,5 +1,3 @@
-//go:build gitops
-
 package e2e
 
 import (
@@ -17,11 +15,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestGitOpsWithArgoCDDeletesExactlyWhatTheValidateTestCasesExpect syncs the commits on which `sluice validate --old` is
 // tested, all at once and without Sluice. Each commit has a folder and a namespace of its own.
 func TestGitOpsWithArgoCDDeletesExactlyWhatTheValidateTestCasesExpect(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.GitOps)
 	commits, err := cases.Repositories()
 	if err != nil {
 		t.Fatal(err)

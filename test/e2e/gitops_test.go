@@ -1,5 +1,3 @@
-//go:build gitops
-
 package e2e
 
 import (
@@ -23,6 +21,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const gitOpsGuide = "docs/guides/gitops.md"
@@ -30,6 +29,7 @@ const gitOpsGuide = "docs/guides/gitops.md"
 // TestGitOpsWithArgoCDAndFluxWorksAsDocumented follows the guide with the real Argo CD, and with Flux's library. Each scene
 // continues where the previous one ended.
 func TestGitOpsWithArgoCDAndFluxWorksAsDocumented(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.GitOps)
 	previous := previousRelease(t)
 	binary, err := harness.Binary(t.Context())
 	if err != nil {

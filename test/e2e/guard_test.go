@@ -16,11 +16,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere subjects a cluster of three brokers to an administrator's changes, an
 // autoscaler, evictions and a deletion. Each scene begins with the brokers 0, 1 and 2.
 func TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 3, byHand: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
 spec:

@@ -12,11 +12,13 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestHelmReleasesGrowAndRollBackACluster keeps a Kafka, its pools and its topics in one release. Each Helm gets a cluster of
 // its own, which has only one node until the last scenes.
 func TestHelmReleasesGrowAndRollBackACluster(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	for _, h := range (&cluster{t: t}).helmVersions() {
 		t.Run(h.name, func(t *testing.T) {
 			c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)

@@ -17,11 +17,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestHelmUpgradeAndRollbackDisruptNeitherAdmissionNorProducers upgrades from the chart, the values and the operator of a
 // release, and rolls back, while resources are admitted, records are written and replicas are moved.
 func TestHelmUpgradeAndRollbackDisruptNeitherAdmissionNorProducers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install, suite.Alone)
 	from := previousRelease(t)
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, map[string]harness.Image{"sluice:previous": {Folder: from.binary, Path: "/sluice"}})
 	c.runRelease(from)

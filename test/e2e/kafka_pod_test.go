@@ -17,6 +17,7 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // kafkaImages are the images that pods may run.
@@ -52,6 +53,7 @@ exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.configurati
 
 // TestFakeKubeletRunsARealKafkaBrokerInAPod runs a broker in a pod that Sluice did not create.
 func TestFakeKubeletRunsARealKafkaBrokerInAPod(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	cp, nodes := startNodes(t, harness.NodesOptions{
 		Nodes:  map[string]map[string]string{"node-a": nil},
 		Images: kafkaImages(t, kafka.DefaultVersion),

@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 	"github.com/sluice-kafka/sluice/test/gate"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite kills the operator at each write of a scale-down in turn. A first
@@ -31,6 +32,7 @@ import (
 // operator is killed. The next operator's write succeeds, but that operator is killed before it sees the response. The final
 // state must be the same as without kills, with no broker restarts and no lost records.
 func TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, installed: func(c *cluster) {
 		c.through(g)

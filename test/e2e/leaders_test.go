@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const shortImbalance = "--imbalance-for=1m"
@@ -22,6 +23,7 @@ const shortImbalance = "--imbalance-for=1m"
 // TestLeadershipMovesOffDemotedAndOverloadedBrokers demotes and cordons a broker in one step, gives it its leaders back, and has
 // a busy broker relieved.
 func TestLeadershipMovesOffDemotedAndOverloadedBrokers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	c.createTopic("orders", 12, 3)
 	load := c.startLingeringLoad(time.Second, "orders")
@@ -44,6 +46,7 @@ func TestLeadershipMovesOffDemotedAndOverloadedBrokers(t *testing.T) {
 
 // TestBrokerDemotionWorksBesideASimulatedStrimzi has only the roles of the controller for rebalances, and the ACLs of the example.
 func TestBrokerDemotionWorksBesideASimulatedStrimzi(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	c, s := startImitation(t, shortImbalance)
 	b := &beside{cluster: c, strimzi: s}
 	b.createCluster()
@@ -62,6 +65,7 @@ func TestBrokerDemotionWorksBesideASimulatedStrimzi(t *testing.T) {
 // TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic has all traffic on partitions with one replica, so that only an
 // approved proposal ends the imbalance.
 func TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	defer c.overloadBrokerZero(0)()
 	c.await(8*time.Minute, c.leadersSay("balance", "NeedsCopying"))

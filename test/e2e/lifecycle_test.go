@@ -23,11 +23,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterIsScaledAndDeletedWithoutAffectingOtherClusters follows one cluster: the Events of a scale-down come in order, the
 // clusters of others are left alone, and everything is deleted with its Kafka.
 func TestClusterIsScaledAndDeletedWithoutAffectingOtherClusters(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	brokers := newPool("brokers", 2, apiv1.RoleBroker)
 	keep := []any{map[string]any{"id": int64(0), "type": "persistent-claim", "size": "1Gi", "deleteClaim": false}}
 	if err := unstructured.SetNestedSlice(brokers.Object, keep, "spec", "storage", "volumes"); err != nil {

@@ -16,11 +16,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestTLSListenersAdmitOnlyAuthenticatedUsersAndEnforceACLs has users with certificates and with passwords, who may use one topic
 // each.
 func TestTLSListenersAdmitOnlyAuthenticatedUsersAndEnforceACLs(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.TLS)
 	c := startCluster(t, clusterOptions{brokers: 1, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		oneReplica(k)
 		fromYAML(`

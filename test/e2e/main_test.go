@@ -3,14 +3,9 @@
 package e2e
 
 import (
-	"context"
-	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
-	"strings"
 	"testing"
 	"time"
 
@@ -20,61 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
-	"github.com/sluice-kafka/sluice/test/kafka"
 )
-
-func TestMain(m *testing.M) {
-	if err := harness.Isolate(prepare); err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err)
-		os.Exit(1)
-	}
-	os.Exit(m.Run())
-}
-
-// preparations are added by the tests behind a build tag.
-var preparations []func(context.Context) error
-
-// prepare builds and downloads what the tests need, because the isolated tests have no network.
-func prepare() error {
-	ctx := context.Background()
-	errs := []error{harness.PrepareNodes(ctx, os.Stderr, harness.Kubectl)}
-	if _, err := harness.PrometheusBinary(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err) // only TestEveryAlertOfTheChartFiresWhenItsFaultOccurs fails without it
-	}
-	// The modules with these CRDs are large, and only the pages need them.
-	flag.Parse()
-	top, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
-	if runsPages, _ := regexp.MatchString(top, "TestDocumentedCommandsWorkAsWrittenOnARunningCluster"); runsPages {
-		if _, err := harness.GitOpsCRDs(ctx); err != nil {
-			fmt.Fprintln(os.Stderr, "e2e:", err) // only one page fails without them
-		}
-		_, err := kafka.Image(ctx, kafka.NextVersion, os.Stderr)
-		errs = append(errs, err)
-	}
-	if usesFlux, _ := regexp.MatchString(top, "TestProtectedClusterRunBySluiceSurvivesDestructiveCommands"); usesFlux || strings.Contains(top, "TestProtectedCluster") {
-		_, err := harness.Program(ctx, os.Stderr, harness.FluxApply)
-		errs = append(errs, err)
-	}
-	for _, preparation := range preparations {
-		errs = append(errs, preparation(ctx))
-	}
-	for _, v := range kafkaVersions() {
-		_, err := kafka.Image(ctx, v, os.Stderr)
-		errs = append(errs, err, kafka.ArchiveClasses(ctx, v, os.Stderr))
-	}
-	return errors.Join(errs...)
-}
-
-// kafkaVersions are those that the tests run: two minor versions, and all with
-// SLUICE_KAFKA_VERSIONS=all.
-func kafkaVersions() []string {
-	if allVersions() {
-		return kafka.Versions()
-	}
-	return []string{olderVersion, kafka.DefaultVersion}
-}
-
-func allVersions() bool { return os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" }
 
 // olderVersion of Kafka is of the minor version before the default one's.
 const olderVersion = "4.2.1"

@@ -17,12 +17,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterIsRestoredFromOneDiskWhenTheOtherTwoAreLost empties the disks of two nodes of both roles while the third,
 // which has the last copy, is down. Nothing is formatted; with that copy on their disks, as
 // docs/guides/recovery.md says, the nodes bring every record back.
 func TestClusterIsRestoredFromOneDiskWhenTheOtherTwoAreLost(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{pools: []client.Object{newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)}})
 	c.createTopic("orders", 6, 3)
 	c.produce("orders")
@@ -55,6 +57,7 @@ func TestClusterIsRestoredFromOneDiskWhenTheOtherTwoAreLost(t *testing.T) {
 // TestControllersRecoverAfterLosingTheirDisks empties the disks of one controller, which comes back by
 // itself, then of all. Brokers have the metadata, too.
 func TestControllersRecoverAfterLosingTheirDisks(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, controllers: 3, brokers: 2})
 	c.createTopic("orders", 6, 2)
 	c.produce("orders")

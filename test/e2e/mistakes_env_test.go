@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"slices"
@@ -21,18 +20,8 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-var withHelm3 = flag.Bool("helm3", false, "also play the scenes that use Helm with Helm 3, which needs micromamba")
-
-func init() {
-	preparations = append(preparations, func(ctx context.Context) (err error) {
-		if *withHelm3 {
-			_, err = harness.Helm3(ctx, os.Stderr)
-		}
-		return err
-	})
-}
 
 // helmVersion is a Helm, with the flags that differ between its major versions.
 type helmVersion struct {
@@ -47,7 +36,7 @@ func (c *cluster) helmVersions() []helmVersion {
 	c.t.Helper()
 	path, err := harness.Program(c.t.Context(), os.Stderr, harness.HelmCommand)
 	all := []helmVersion{{"helm4", path, "--rollback-on-failure", []string{"--take-ownership", "--server-side=false"}}}
-	if *withHelm3 && err == nil {
+	if suite.Reaches(suite.Nightly) && err == nil {
 		path, err = harness.Helm3(c.t.Context(), os.Stderr)
 		all = append(all, helmVersion{"helm3", path, "--atomic", []string{"--take-ownership"}})
 	}

@@ -1,11 +1,8 @@
-//go:build strimzi
-
 package e2e
 
 import (
 	"encoding/base64"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -24,16 +21,14 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-var topicOperatorJars = flag.String("topic-operator", "", "folder with the jars of Strimzi's Topic Operator")
 
 // TestMistakesLoseNoRecordsBesideStrimzisTopicOperator has only admission to stop the mistakes, because Strimzi's own Topic
 // Operator applies whatever is accepted. The test does the work of the Cluster Operator, and so decides when a default arrives.
 func TestMistakesLoseNoRecordsBesideStrimzisTopicOperator(t *testing.T) {
-	if *topicOperatorJars == "" {
-		t.Fatal("-topic-operator is missing: run make test-protection STRIMZI_HOME=DIR")
-	}
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
+	jars := harness.TopicOperatorJars(t)
 	c := startPlaneForImitation(t)
 	broker := kafkatest.Start(t, kafka.Options{Config: map[string]string{
 		"log.retention.hours": fmt.Sprint(month.Hours()), "log.retention.check.interval.ms": "100", "log.initial.task.delay.ms": "0",
@@ -46,7 +41,7 @@ func TestMistakesLoseNoRecordsBesideStrimzisTopicOperator(t *testing.T) {
 	}
 	c.startOperator()
 	t.Cleanup(c.operator.Kill)
-	c.startTopicOperator()
+	c.startTopicOperator(jars)
 	c.succeeds(c.applyFile(declaredKafka{retention: month, forStrimzi: true}, declaredPool))
 	c.reportReady()
 
@@ -96,7 +91,7 @@ func (c *cluster) reportReady() {
 }
 
 // startTopicOperator runs Strimzi's Topic Operator until the test ends, as a service account that may do everything in the namespace.
-func (c *cluster) startTopicOperator() {
+func (c *cluster) startTopicOperator(jars string) {
 	c.t.Helper()
 	meta := metav1.ObjectMeta{Namespace: namespace, Name: "topic-operator"}
 	account, token := &corev1.ServiceAccount{ObjectMeta: meta}, &authenticationv1.TokenRequest{}
@@ -113,7 +108,7 @@ func (c *cluster) startTopicOperator() {
 		java = filepath.Join(home, "bin", "java")
 	}
 	cmd := exec.CommandContext(c.t.Context(), java, "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-cp", filepath.Join(*topicOperatorJars, "*"), "io.strimzi.operator.topic.Main")
+		"-cp", filepath.Join(jars, "*"), "io.strimzi.operator.topic.Main")
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = []string{
 		"KUBERNETES_MASTER=" + c.plane.Config.Host, "KUBERNETES_AUTH_TOKEN=" + token.Status.Token, "KUBERNETES_AUTH_TRYKUBECONFIG=false",

@@ -13,11 +13,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestMistakesLoseNoRecordsInAClusterRunBySluice applies, deletes, uninstalls and rolls back whole files and releases with the
 // real kubectl and Helm, and counts the records in Kafka afterward. The scenes share one broker.
 func TestMistakesLoseNoRecordsInAClusterRunBySluice(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	file := filepath.Join(t.TempDir(), "cluster.yaml")
 	if err := os.WriteFile(file, fileOf(declaredKafka{retention: month}, declaredPool), 0o600); err != nil {
 		t.Fatal(err)

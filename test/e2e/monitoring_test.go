@@ -31,6 +31,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // monitoring is a cluster with two replicas of the operator, which a Prometheus scrapes.
@@ -49,6 +50,7 @@ const ofCluster = `job="sluice/sluice", namespace="kafka", cluster="my-cluster"`
 // TestEveryAlertOfTheChartFiresWhenItsFaultOccurs breaks one thing after the other until every alert of the chart has fired. Only
 // the durations in the rules are shorter.
 func TestEveryAlertOfTheChartFiresWhenItsFaultOccurs(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install)
 	if _, err := harness.PrometheusBinary(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // forever is a script that runs until it is asked to stop. A test that stops it soon after its start prints something between the
@@ -186,6 +187,7 @@ func ended(pid int) error {
 }
 
 func TestFakeKubeletRunsPodsLikeARealKubernetesNode(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	cp, nodes := startNodes(t, harness.NodesOptions{Nodes: map[string]map[string]string{
 		"node-a": {corev1.LabelTopologyZone: "a"}, "node-b": {corev1.LabelTopologyZone: "b"},
 	}, Images: map[string]harness.Image{

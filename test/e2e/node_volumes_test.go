@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func configMapVolume(volume, name string, items ...corev1.KeyToPath) corev1.Volume {
@@ -172,6 +173,7 @@ func (n nodeTest) claimGrows(t *testing.T) {
 
 // TestFakeKubeletLeavesNoProcessBehindWhenStoppedOrKilled checks that no process outlives the agent, however that ends.
 func TestFakeKubeletLeavesNoProcessBehindWhenStoppedOrKilled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	for name, end := range map[string]func(*harness.Nodes){
 		"stopped": (*harness.Nodes).Stop,
 		"killed":  (*harness.Nodes).Crash,

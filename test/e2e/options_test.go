@@ -12,11 +12,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestDynamicBrokerConfigsAreAppliedToARunningCluster runs on one cluster that was formatted with eligible leader replicas
 // (KIP-966) and one without.
 func TestDynamicBrokerConfigsAreAppliedToARunningCluster(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	for name, metadata := range map[string]string{
 		"with eligible leader replicas":    "4.3-IV0",
 		"without eligible leader replicas": "4.0-IV3",

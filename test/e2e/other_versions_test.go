@@ -14,11 +14,13 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt starts with a Kafka whose metadata version is too old for cordons.
 // The drain continues without a cordon, and as soon as the Kafka resource raises the metadata version, the brokers are cordoned.
 func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, metadata: "4.2-IV1"})
 	c.createTopic("orders", 6, 3)
 	load := c.startLoad("orders")
@@ -54,10 +56,10 @@ func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) 
 	load.stopAndVerify()
 }
 
-// TestScalingWorksOnNonDefaultKafkaVersions scales down, and back, with the versions of Kafka that are not
-// the default: kafkaVersions says which.
+// TestScalingWorksOnNonDefaultKafkaVersions scales down, and back, with the versions of Kafka that are not the default.
 func TestScalingWorksOnNonDefaultKafkaVersions(t *testing.T) {
-	for _, version := range kafkaVersions() {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
+	for _, version := range kafka.Versions() {
 		if version == kafka.DefaultVersion {
 			continue
 		}

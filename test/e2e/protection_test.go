@@ -20,11 +20,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestProtectedClusterRunBySluiceSurvivesDestructiveCommands tries to destroy a cluster that Sluice runs with ordinary tools,
 // under load.
 func TestProtectedClusterRunBySluiceSurvivesDestructiveCommands(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	c := startCluster(t, clusterOptions{brokers: 3})
 	topic := &apiv1.KafkaTopic{}
 	fromYAML("{metadata: {name: orders, namespace: kafka, labels: {strimzi.io/cluster: my-cluster}}, spec: {partitions: 6, replicas: 3}}", topic)
@@ -36,6 +38,7 @@ func TestProtectedClusterRunBySluiceSurvivesDestructiveCommands(t *testing.T) {
 // TestProtectedClusterCannotBeDeletedWhenASimulatedStrimziRunsIt repeats
 // TestProtectedClusterRunBySluiceSurvivesDestructiveCommands for a cluster that the simulated Strimzi runs.
 func TestProtectedClusterCannotBeDeletedWhenASimulatedStrimziRunsIt(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	c, s := startImitation(t)
 	b := &beside{cluster: c, strimzi: s}
 	b.createCluster()

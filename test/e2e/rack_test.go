@@ -14,10 +14,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cli/status"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestBrokersReportTheZoneOfTheirNodeAsTheirRack also adds a pool that can be scheduled only on nodes without a zone.
 func TestBrokersReportTheZoneOfTheirNodeAsTheirRack(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{
 		brokers: 2, nodes: map[string]map[string]string{
 			"node-a": {corev1.LabelTopologyZone: "a", corev1.LabelHostname: "node-a"},
@@ -79,6 +81,7 @@ func TestBrokersReportTheZoneOfTheirNodeAsTheirRack(t *testing.T) {
 }
 
 func TestClusterThatAsksForRacksAndGetsOneZoneHasARisk(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	nodes := map[string]map[string]string{}
 	for _, name := range []string{"a1", "a2", "a3", "a4", "a5"} {
 		nodes[name] = map[string]string{corev1.LabelTopologyZone: "a", corev1.LabelHostname: name}

@@ -13,11 +13,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestKafkaRebalanceCanBeApprovedResumedAndStopped empties a broker. The rebalance is proposed and approved, resumes after the
 // operator was killed, is stopped, planned again, and stopped once more by its deletion.
 func TestKafkaRebalanceCanBeApprovedResumedAndStopped(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	c := startCluster(t, clusterOptions{brokers: 4})
 	c.createTopic("orders", 8, 3)
 	c.putOn("orders", []int32{3, 0, 1}, []int32{0, 3, 2}, []int32{1, 2, 3}, []int32{3, 1, 0}, []int32{2, 3, 1}, []int32{0, 1, 3}, []int32{3, 2, 0}, []int32{1, 3, 2})

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,11 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
-)
-
-var (
-	renewalFor   = flag.Duration("renewal", 4*time.Minute, "how long the renewal test puts load on the cluster; with at least 25m it also replaces the key of a CA")
-	renewalEvery = flag.Duration("renewal-interval", time.Minute, "how often each certificate is renewed in the renewal test")
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // keyReplacement is how long it takes to replace the key of a CA: each of two phases waits until the nodes
@@ -35,6 +30,9 @@ const keyReplacement = 25 * time.Minute
 // TestRenewalOfAllCertificatesCausesNoClientErrors renews all certificates again and again, under load of clients that connect
 // all the time. No client may see an error.
 func TestRenewalOfAllCertificatesCausesNoClientErrors(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.TLS)
+	renewalFor := time.Duration(suite.Rounds(t, 4, 30)) * time.Minute
+	renewalEvery := max(time.Minute, renewalFor/6)
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
 listeners:
@@ -59,16 +57,16 @@ listeners:
 	}
 	console := c.startConsole(connections)
 
-	c.renewEvery(*renewalEvery)
+	c.renewEvery(renewalEvery)
 	start := time.Now()
 	for _, ca := range []string{name + "-cluster-ca", name + "-clients-ca"} {
-		c.await(*renewalEvery, c.isRenewed(ca))
+		c.await(renewalEvery, c.isRenewed(ca))
 	}
 	signer := c.secretData(name+"-cluster-ca", corev1.TLSCertKey)
-	if *renewalFor >= keyReplacement {
+	if renewalFor >= keyReplacement {
 		c.replaceKey(name + "-cluster-ca")
 	}
-	waitUntil(t, start.Add(*renewalFor))
+	waitUntil(t, start.Add(renewalFor))
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -78,10 +76,10 @@ listeners:
 	if r := load.stopAndVerify(); r.Refused > 0 {
 		t.Errorf("%d records were refused, the last: %v", r.Refused, r.Refusal)
 	}
-	connections.stopAndVerify(int(*renewalFor / *renewalEvery) - 1)
+	connections.stopAndVerify(int(renewalFor/renewalEvery) - 1)
 	console.stopAndVerify()
 	c.notRestarted(before)
-	if *renewalFor >= keyReplacement {
+	if renewalFor >= keyReplacement {
 		c.hasReplaced(signer)
 	}
 }

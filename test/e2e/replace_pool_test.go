@@ -15,11 +15,13 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestBrokerPoolIsReplacedInOneApplyUnderLoad replaces the only broker of zone b by two others, in one apply and under load. Zone
 // a has two brokers, so that a plan without the new ones could put both replicas of each partition there.
 func TestBrokerPoolIsReplacedInOneApplyUnderLoad(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	controllers := newPool("controllers", 1, apiv1.RoleController)
 	controllers.SetAnnotations(map[string]string{apiv1.AnnotationNextNodeIDs: "[100]"})
 	c := startCluster(t, clusterOptions{

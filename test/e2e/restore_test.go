@@ -16,11 +16,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterIsRestoredFromItsDisksWithoutLosingRecords first loses a pod while the operator refuses the Kafka's spec, and then
 // loses the whole cluster except for its disks.
 func TestClusterIsRestoredFromItsDisksWithoutLosingRecords(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, pools: keptPools(t)})
 	c.createTopic("orders", 6, 2)
 	load := c.startLoad("orders")

@@ -9,11 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestCombinedNodesThatLoseTheBrokerRoleAreDrainedAndStayControllers takes the broker role from nodes that have both, under load:
 // they are emptied first, stay controllers, and stop being brokers.
 func TestCombinedNodesThatLoseTheBrokerRoleAreDrainedAndStayControllers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, pools: []client.Object{
 		newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker), newPool("only", 2, apiv1.RoleBroker),
 	}})

@@ -8,10 +8,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers cancels a scale-down while replicas are moving.
 func TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 5})
 	c.createTopic("orders", 10, 3)
 	c.createTopic("bulk", 2, 2)

@@ -15,13 +15,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRollingRestartsUnderLoadStopOneNodeAtATime restarts the nodes of a cluster for several reasons, under load.
 func TestRollingRestartsUnderLoadStopOneNodeAtATime(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Clusters)
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	c.scene("a static option changes", underLoad("orders", (*cluster).staticOption))
-	c.scene("templated volumes change", underLoad("invoices", (*cluster).templatedVolumes))
+	c.scene("templated volumes change", func(c *cluster) {
+		suite.Scene(c.t, suite.Nightly)
+		underLoad("invoices", (*cluster).templatedVolumes)(c)
+	})
 }
 
 // underLoad runs a scene while records of a new topic are written and read, and fails

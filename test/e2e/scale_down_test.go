@@ -10,11 +10,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestScaleDownDrainsBrokersUnderLoadBeforeRemovingThem removes two of five brokers of an encrypted cluster, while topics are
 // created and records are written all the time.
 func TestScaleDownDrainsBrokersUnderLoadBeforeRemovingThem(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 5, encrypted: true})
 	c.createTopic("orders", 10, 3)
 	load := c.startLoad("orders")

@@ -14,11 +14,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterScalesUpAndDownRepeatedlyUnderLoad changes the size of one cluster again and again, under load. Each scene
 // begins with the brokers that the one before left.
 func TestClusterScalesUpAndDownRepeatedlyUnderLoad(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 5, byHand: true})
 	c.createTopic("orders", 6, 3)
 	load := c.startLoad("orders")

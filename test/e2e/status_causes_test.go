@@ -15,12 +15,14 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cli/status"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestStatusCommandExplainsWhyANewClusterDoesNotStart keeps a new cluster from starting in several ways, and runs what `sluice
 // status` suggests. It has the real operator and controller manager, but no scheduler, kubelet or Kafka. Each step continues
 // where the last one ended.
 func TestStatusCommandExplainsWhyANewClusterDoesNotStart(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
 	plane := startPlane(t, harness.ControlPlaneOptions{})
 	c := &cluster{t: t, plane: plane, client: plane.Client}
 	var err error

@@ -12,11 +12,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cli/status"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestStatusCommandShowsHowToUnblockAStrimziCluster gets a cluster stuck in several ways, and frees it only with what `sluice
 // status` prints. Each step continues where the last one ended.
 func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
 	c, operator := startImitation(t)
 	b := &beside{cluster: c, strimzi: operator}
 	b.createCluster()
@@ -42,12 +44,20 @@ func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 	b.annotateKafka(apiv1.AnnotationRebalanceRequest, nil)
 
 	t.Log("a scale-down that does not fit")
-	b.createTopic("wide", 1, 4)
+	// Admission refuses the scale-down once it knows the topic, so the topic comes second, but before Strimzi's cordon.
+	b.annotateKafka(apiv1.AnnotationPauseRebalance, "true")
+	operator.hold(t)
 	b.scale("brokers", 3)
+	b.createTopic("wide", 1, 4)
+	operator.release(t)
+	b.annotateKafka(apiv1.AnnotationPauseRebalance, nil)
 	b.awaitStatus("RebalanceFailed").says("broker 3", "wide").paste("scale")
 	b.awaitQuietStatus()
 	b.deleteTopics("wide")
 	b.settlesWith(0, 1, 2, 3)
+	b.await(2*time.Minute, func(context.Context) error {
+		return kubectl(t, b.plane, "scale", "kafkanodepool", "brokers", "-n", namespace, "--replicas=3", "--dry-run=server").Run()
+	})
 
 	t.Log("a scale-down that nobody empties, and that then cannot connect")
 	b.annotateKafka(apiv1.AnnotationSluiceRebalance, nil)
@@ -69,6 +79,7 @@ func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 // TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts gets a cluster that Sluice runs stuck, and frees it only
 // with what `sluice status` prints.
 func TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: oneReplica, byHand: true})
 	create(t, c.client, kafkaTopicOf("orders", 4))
 	c.awaitQuietStatus()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -22,9 +21,11 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-var strimziClone = flag.String("strimzi", "", "clone of Strimzi's repository whose Cruise Control examples the test applies in place of its own")
+// strimziClone is a clone of Strimzi's repository, whose Cruise Control examples the test applies in place of its own.
+var strimziClone = os.Getenv("STRIMZI")
 
 // The topic of the examples. Its 30 replicas can be spread evenly over three and over five brokers.
 const (
@@ -36,8 +37,9 @@ const (
 // TestCruiseControlExamplesFromStrimziWorkWithBothRebalanceEngines applies resources that were written for Strimzi with Cruise
 // Control, and checks in Kafka what they did: first with the builtin engine, then with the stub of Cruise Control.
 func TestCruiseControlExamplesFromStrimziWorkWithBothRebalanceEngines(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	// Strimzi's examples have a listener with TLS.
-	c := startCluster(t, clusterOptions{example: exampleFile(t, "kafka-cruise-control"), encrypted: *strimziClone != ""})
+	c := startCluster(t, clusterOptions{example: exampleFile(t, "kafka-cruise-control"), encrypted: strimziClone != ""})
 	topic := kafkaTopicOf(exampleTopic, examplePartitions)
 	*topic.Spec.Replicas = 2
 	create(t, c.client, topic)
@@ -115,10 +117,10 @@ func ownExamples() map[string]string {
 func readExample(t *testing.T, example string) []byte {
 	t.Helper()
 	own := ownExamples()
-	if *strimziClone == "" {
+	if strimziClone == "" {
 		return []byte(own[example])
 	}
-	dir := filepath.Join(*strimziClone, "examples", "cruise-control")
+	dir := filepath.Join(strimziClone, "examples", "cruise-control")
 	if files, _ := filepath.Glob(filepath.Join(dir, "*.yaml")); len(files) != len(own) {
 		t.Fatalf("%s has the examples %v, but the test applies %v", dir, files, slices.Sorted(maps.Keys(own)))
 	}

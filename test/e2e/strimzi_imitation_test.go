@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/strimzi"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 var previousOperator = flag.Bool("previous", false, "have the test beside the simulated Strimzi run the operator that `make previous` has built, to see whether it finds the faults of db6c007b; build it with UPGRADE_FROM=db6c007b")
@@ -25,12 +26,14 @@ var previousOperator = flag.Bool("previous", false, "have the test beside the si
 // TestScalingAndRebalancingWorkBesideASimulatedStrimzi plays the scenes beside the simulated Strimzi. Sluice has only the
 // controller for rebalances, and its roles.
 func TestScalingAndRebalancingWorkBesideASimulatedStrimzi(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Scaling, suite.StartsFirst)
 	c, s := startImitation(t)
 	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
 }
 
 // TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails observes the health and drains a broker while the status has no listeners.
 func TestScalingAndRebalancingGoOnWhileASimulatedStrimziFails(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Scaling)
 	c, s := startImitation(t)
 	b := createFailingCluster(c, s)
 	b.play("broker down", func(b *beside) { b.brokerDoesNotStart(func() {}) })

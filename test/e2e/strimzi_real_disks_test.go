@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -8,11 +6,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealStrimziClusterMovesToOtherDisksWithSluiceDrainingTheOldBrokers checks the figures of a scale-down against the drain, and
 // follows the guide.
 func TestRealStrimziClusterMovesToOtherDisksWithSluiceDrainingTheOldBrokers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	c.install()

@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -21,11 +19,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealStrimziClusterStaysInSightWhileItIsInTrouble gives Sluice only the permissions of values-beside-strimzi.yaml, with which
 // it cannot read the Secret of Strimzi's CA.
 func TestRealStrimziClusterStaysInSightWhileItIsInTrouble(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t, "--set", "operationTimeoutMs=60000")
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})

@@ -1,11 +1,8 @@
-//go:build strimzi
-
 package e2e
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,9 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-var strimziHome = flag.String("strimzi-home", "", "folder with the contents of Strimzi's images and its chart; CONTRIBUTING.md describes it")
-
-// The folders in strimziHome.
+// The folders in harness.StrimziHome.
 const (
 	strimziOperatorFolder = "strimzi"
 	strimziKafkaFolder    = "kafka"
@@ -38,8 +33,9 @@ const (
 
 // realStrimzi is Strimzi's own operator, installed from its chart.
 type realStrimzi struct {
-	c *cluster
-	// kafkaVersion is that of the jars in strimziHome.
+	c    *cluster
+	home string
+	// kafkaVersion is that of the jars in home.
 	kafkaVersion string
 	// version is that of the chart.
 	version *utilversion.Version
@@ -51,30 +47,40 @@ func (s realStrimzi) isBefore12() bool { return s.version.LessThan(utilversion.M
 // startKubernetesForStrimzi starts nodes that also have Strimzi's images. Neither operator is installed.
 func startKubernetesForStrimzi(t *testing.T) (*cluster, realStrimzi) {
 	t.Helper()
-	version, err := inspectStrimziHome(*strimziHome)
+	return startKubernetesForStrimziIn(t, harness.EnvStrimzi)
+}
+
+func startKubernetesForStrimziIn(t *testing.T, variable string) (*cluster, realStrimzi) {
+	t.Helper()
+	home := harness.StrimziHome(t, variable)
+	version, err := inspectStrimziHome(home)
 	if err != nil {
-		t.Fatalf("%v; see \"The real Strimzi\" in CONTRIBUTING.md", err)
+		t.Fatalf("%s: %v; see test/README.md", variable, err)
 	}
-	release, releaseErr := chartVersion(filepath.Join(*strimziHome, strimziChartFolder))
+	release, releaseErr := chartVersion(filepath.Join(home, strimziChartFolder))
 	path, err := pathForStrimzi(t.Context())
 	if err := errors.Join(releaseErr, err); err != nil {
 		t.Fatal(err)
 	}
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, map[string]harness.Image{
 		"images.test/strimzi/operator:local": {
-			Folder: filepath.Join(*strimziHome, strimziOperatorFolder), Path: "/opt/strimzi", Dir: "/opt/strimzi",
+			Folder: filepath.Join(home, strimziOperatorFolder), Path: "/opt/strimzi", Dir: "/opt/strimzi",
 			// The operators set the JVM's cache of addresses themselves; harness.JVM says why it is short.
 			Env: map[string]string{"PATH": path, "STRIMZI_HOME": "/opt/strimzi", "STRIMZI_DNS_CACHE_TTL": "1", "JAVA_OPTS": "-XX:+UseSerialGC -Xmx256m"},
 		},
 		"images.test/strimzi/kafka:local-kafka-" + version: {
-			Folder: filepath.Join(*strimziHome, strimziKafkaFolder), Path: "/opt/kafka", Dir: "/opt/kafka",
+			Folder: filepath.Join(home, strimziKafkaFolder), Path: "/opt/kafka", Dir: "/opt/kafka",
 			Env: map[string]string{"PATH": path, "KAFKA_HOME": "/opt/kafka"},
 		},
 		// After a takeover, Sluice runs the official image of that version, which has the same jars of Kafka.
-		kafka.ImageName(version): {Folder: filepath.Join(*strimziHome, strimziKafkaFolder), Path: kafka.ImagePath},
+		kafka.ImageName(version): {Folder: filepath.Join(home, strimziKafkaFolder), Path: kafka.ImagePath},
 	})
 	c.mountEmptyDisk()
-	return c, realStrimzi{c: c, kafkaVersion: version, version: release}
+	strimzi := realStrimzi{c: c, home: home, kafkaVersion: version, version: release}
+	if strimzi.isBefore12() != (variable == harness.EnvOlderStrimzi) {
+		t.Fatalf("%s has Strimzi %s: versions before 1.2 belong in %s, and the others in %s", variable, release, harness.EnvOlderStrimzi, harness.EnvStrimzi)
+	}
+	return c, strimzi
 }
 
 // chartVersion returns the version of a packaged chart, which is that of its Strimzi release.
@@ -96,9 +102,6 @@ func chartVersion(folder string) (*utilversion.Version, error) {
 
 // inspectStrimziHome returns the version of Kafka in the folder, or what the folder lacks.
 func inspectStrimziHome(home string) (kafkaVersion string, err error) {
-	if home == "" {
-		return "", errors.New("-strimzi-home is missing: run make test-strimzi STRIMZI_HOME=DIR")
-	}
 	var found []string
 	for _, pattern := range []string{
 		strimziChartFolder + "/Chart.yaml",
@@ -107,7 +110,7 @@ func inspectStrimziHome(home string) (kafkaVersion string, err error) {
 		strimziKafkaFolder + "/libs/kafka-clients-*.jar",
 	} {
 		if found, err = filepath.Glob(filepath.Join(home, pattern)); err != nil || len(found) != 1 {
-			return "", fmt.Errorf("STRIMZI_HOME: %s must have one file %s, and has %d", home, pattern, len(found))
+			return "", fmt.Errorf("%s must have one file %s, and has %d", home, pattern, len(found))
 		}
 	}
 	return strings.TrimSuffix(strings.TrimPrefix(filepath.Base(found[0]), "kafka-clients-"), ".jar"), nil
@@ -156,7 +159,7 @@ const strimziNamespace = "strimzi"
 func (s realStrimzi) run(t *testing.T, script string) {
 	t.Helper()
 	term := openTerminal(t, *s.c)
-	term.env = append(term.env, "STRIMZI_CHART="+filepath.Join(*strimziHome, strimziChartFolder), "STRIMZI_VALUES="+strimziValues)
+	term.env = append(term.env, "STRIMZI_CHART="+filepath.Join(s.home, strimziChartFolder), "STRIMZI_VALUES="+strimziValues)
 	term.mustRun(script)
 }
 

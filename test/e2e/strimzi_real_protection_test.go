@@ -1,28 +1,18 @@
-//go:build strimzi
-
 package e2e
 
 import (
-	"context"
-	"os"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-func init() {
-	preparations = append(preparations, func(ctx context.Context) error {
-		_, err := harness.Program(ctx, os.Stderr, harness.FluxApply)
-		return err
-	})
-}
 
 // TestRealStrimziClusterCannotBeDeletedWhenItHasDeletionProtection tries to destroy a cluster under load, and has Strimzi delete
 // PVCs in each way that it knows. All records are on broker 0, so that broker 1 can lose its disk.
 func TestRealStrimziClusterCannotBeDeletedWhenItHasDeletionProtection(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (

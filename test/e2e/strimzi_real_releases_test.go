@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -10,11 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealStrimziClusterIsGrownAndRolledBackByHelm gives Sluice only the permissions of values-beside-strimzi.yaml, so admission
 // cannot read the PVCs, and relies on the warnings in Strimzi's status.
 func TestRealStrimziClusterIsGrownAndRolledBackByHelm(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	c.helm("install", "sluice", "charts/sluice", "--create-namespace", "--wait", "--values", "charts/sluice/values-beside-strimzi.yaml")

@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -23,11 +21,13 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealStrimziClusterIsScaledAndRebalancedWithSluiceInstalledFirst installs Sluice, then Strimzi, and plays the scenes that
 // also run with the simulated Strimzi.
 func TestRealStrimziClusterIsScaledAndRebalancedWithSluiceInstalledFirst(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi, suite.StartsFirst)
 	c, strimzi := startKubernetesForStrimzi(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	c.install()
@@ -42,6 +42,7 @@ func TestRealStrimziClusterIsScaledAndRebalancedWithSluiceInstalledFirst(t *test
 
 // TestRealStrimziKeepsItsPodsAndCRDsWhenSluiceIsInstalledBesideIt installs Sluice beside a secured cluster of Strimzi that is in use.
 func TestRealStrimziKeepsItsPodsAndCRDsWhenSluiceIsInstalledBesideIt(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
@@ -62,6 +63,7 @@ func TestRealStrimziKeepsItsPodsAndCRDsWhenSluiceIsInstalledBesideIt(t *testing.
 
 // TestRealStrimziTutorialCommandsWorkAsWritten runs the commands of the tutorial as they are written.
 func TestRealStrimziTutorialCommandsWorkAsWritten(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
@@ -71,6 +73,7 @@ func TestRealStrimziTutorialCommandsWorkAsWritten(t *testing.T) {
 // TestRealStrimziClusterIsTakenOverBySluiceWithoutLosingRecords has Sluice scale a small cluster of Strimzi and then take it over.
 // Finally Strimzi watches it again by mistake.
 func TestRealStrimziClusterIsTakenOverBySluiceWithoutLosingRecords(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()
@@ -107,6 +110,7 @@ func TestRealStrimziClusterIsTakenOverBySluiceWithoutLosingRecords(t *testing.T)
 
 // TestRealStrimziDeletesAProtectedTopicOnlyAfterItsDeletionPolicyIsRemoved leaves the topics to Strimzi's topic operator.
 func TestRealStrimziDeletesAProtectedTopicOnlyAfterItsDeletionPolicyIsRemoved(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

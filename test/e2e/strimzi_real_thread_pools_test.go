@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -14,6 +12,8 @@ import (
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const replicaFetchers = "num.replica.fetchers"
@@ -21,6 +21,7 @@ const replicaFetchers = "num.replica.fetchers"
 // TestRealStrimziRestartsNoBrokerWhenThreadPoolsAreResizedInSmallSteps shows what the rule kafka-thread-pool warns about, and
 // follows its advice and the guide's.
 func TestRealStrimziRestartsNoBrokerWhenThreadPoolsAreResizedInSmallSteps(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()

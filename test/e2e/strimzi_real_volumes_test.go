@@ -1,5 +1,3 @@
-//go:build strimzi
-
 package e2e
 
 import (
@@ -25,12 +23,25 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealStrimziPodsGetTemplatedVolumes has the list of volumes in the annotation, which no version of Strimzi reads, so
 // every broker depends on Sluice's webhook. Each scene can also run alone.
 func TestRealStrimziPodsGetTemplatedVolumes(t *testing.T) {
-	c, strimzi := startKubernetesForStrimzi(t)
+	suite.Declare(t, suite.Nightly, suite.Strimzi)
+	podsGetTemplatedVolumes(t, harness.EnvStrimzi)
+}
+
+// Most other tests with the real Strimzi wait for cordons, which the older one does not set.
+func TestOlderStrimziPodsGetTemplatedVolumes(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.OlderStrimzi)
+	podsGetTemplatedVolumes(t, harness.EnvOlderStrimzi)
+}
+
+func podsGetTemplatedVolumes(t *testing.T, variable string) {
+	c, strimzi := startKubernetesForStrimziIn(t, variable)
 	strimzi.install(t)
 	c.install()
 	strimzi.runClusterWithTemplatedVolumes()

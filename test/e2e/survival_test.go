@@ -17,11 +17,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestKafkaRecordsSurviveDestructiveSpecChangesWhileAdmissionWebhooksAreOff makes changes that could destroy a cluster under load,
 // and then counts its records.
 func TestKafkaRecordsSurviveDestructiveSpecChangesWhileAdmissionWebhooksAreOff(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	c := startCluster(t, clusterOptions{pools: []client.Object{
 		withVolumes(newPool("controllers", 3, apiv1.RoleController), 1), withVolumes(newPool("brokers", 3, apiv1.RoleBroker), 1, 2),
 	}})

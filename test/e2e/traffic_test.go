@@ -13,11 +13,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRebalanceSpreadsTrafficThatIsAllOnOneBroker has two brokers with equal disks and as many leaders, and all traffic on one of
 // them.
 func TestRebalanceSpreadsTrafficThatIsAllOnOneBroker(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	const recordSize, busyPartitions, recordsPerSecond = 10_000, 4, 5
 	const rate = recordSize * busyPartitions * recordsPerSecond
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: twoReplicas})

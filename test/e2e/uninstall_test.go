@@ -15,11 +15,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestHelmUninstallRemovesFinalizersAndLeavesKafkaRunning uninstalls beside a running cluster with 1,000 topics, installs again,
 // uninstalls again, and deletes the namespaces.
 func TestHelmUninstallRemovesFinalizersAndLeavesKafkaRunning(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install)
 	const topics = 1000
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	c.install()
@@ -74,6 +76,7 @@ func TestHelmUninstallRemovesFinalizersAndLeavesKafkaRunning(t *testing.T) {
 // TestNamespacedUninstallRemovesFinalizersOnlyInWatchedNamespaces has the hook work with Roles alone, while Kafka is unreachable
 // and a deleted topic waits for it.
 func TestNamespacedUninstallRemovesFinalizersOnlyInWatchedNamespaces(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Install)
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
 	if err := c.plane.InstallCRDs(t.Context()); err != nil {
 		t.Fatal(err)

@@ -14,10 +14,12 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterIsUpgradedToTheNextKafkaVersionUnderLoad runs a cluster with one version of Kafka, then with the next.
 func TestClusterIsUpgradedToTheNextKafkaVersionUnderLoad(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	const from, to = olderVersion, kafka.DefaultVersion
 	c := startCluster(t, clusterOptions{version: from, versions: []string{to}, brokers: 3})
 	c.await(time.Minute, c.runsAt(from, "4.2-IV1"))

@@ -11,11 +11,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// EnvCalls names a folder in which each control plane with an audit log saves its Calls when it
-// stops. test/permissions compares them with the roles of the chart.
-const EnvCalls = "SLUICE_CALLS"
+	"github.com/sluice-kafka/sluice/test/suite"
+)
 
 // auditPolicy logs the requests of the chart's ServiceAccounts, and when the chart is installed and
 // uninstalled.
@@ -165,7 +163,7 @@ func (s *callSet) add(e auditEvent) {
 }
 
 func (cp *ControlPlane) saveCalls() error {
-	dir := os.Getenv(EnvCalls)
+	dir := os.Getenv(suite.EnvCalls)
 	if dir == "" || cp.auditLog == "" {
 		return nil
 	}
@@ -175,7 +173,7 @@ func (cp *ControlPlane) saveCalls() error {
 	}
 	file, err := os.CreateTemp(dir, "*.json")
 	if err != nil {
-		return fmt.Errorf("saving the calls in $%s: %w", EnvCalls, err)
+		return fmt.Errorf("saving the calls in $%s: %w", suite.EnvCalls, err)
 	}
 	return errors.Join(json.NewEncoder(file).Encode(calls), file.Close())
 }

@@ -28,6 +28,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/port"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // Installation is the chart installed in a control plane, with what is needed
@@ -143,8 +144,10 @@ func Binary(ctx context.Context) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(root, "bin", "sluice")
-	if err := build(ctx, root, path); err != nil {
-		return "", err
+	if !suite.Prepared() {
+		if err := build(ctx, root, path); err != nil {
+			return "", err
+		}
 	}
 	binary.path = path
 	return path, nil

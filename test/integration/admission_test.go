@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // asker sends requests to the API server and keeps the warnings of the last.
@@ -71,6 +72,7 @@ func (a *asker) ask(request func() error) (refusals, warnings []cases.Said, err 
 }
 
 func TestAdmissionWebhooksRefuseInvalidResourcesOnARealAPIServer(t *testing.T) {
+	suite.Declare(t, suite.Quick, suite.Admission)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, nil, "--metrics-secure=true")
 	namespace(t, in.Client, "kafka", nil)
@@ -96,6 +98,7 @@ func TestAdmissionWebhooksRefuseInvalidResourcesOnARealAPIServer(t *testing.T) {
 }
 
 func TestOnlyRequestsThatNeedAWebhookAreBlockedWhileNoOperatorRuns(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	t.Run("only pods that lack a volume wait", func(t *testing.T) { onlyPodsThatLackAVolumeWait(t, in) })

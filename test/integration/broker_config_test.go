@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // configured is a real broker, number 0, whose configuration is changed as
@@ -40,6 +41,7 @@ type configured struct {
 // TestEachBrokerConfigChangeTakesOneCallToRealKafka adds, changes and removes configs of one broker and of all, with eligible
 // leader replicas (of clusters that were formatted at 4.1 or later) and without: each change is one call, and none is repeated.
 func TestEachBrokerConfigChangeTakesOneCallToRealKafka(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		metadataVersion string
@@ -350,6 +352,7 @@ func written(ops []brokerconfig.Op) []string {
 // TestKafkasStorageToolAcceptsTheRenderedConfigFiles gives Kafka's own tool the files of nodes of
 // each role: it reads and validates them as a broker does.
 func TestKafkasStorageToolAcceptsTheRenderedConfigFiles(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	kafkatest.Require(t)
 	libs, err := kafka.Fetch(t.Context(), kafka.DefaultVersion, os.Stderr)

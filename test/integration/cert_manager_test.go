@@ -26,6 +26,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // hourly has the delays of shortRotation, and the shortest validity that
@@ -160,6 +161,7 @@ func (r *replicas) servesWhatIsIssued(t *testing.T, served string) (ca string) {
 }
 
 func TestCertManagerRenewsTheWebhookCertificateUnderLoadWithoutARefusedRequest(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator, suite.Heavy)
 	cp := certManagerControlPlane(t)
 	r := runReplicas(t, cp, withCertManager(nil))
 	waitReady(t, cp, &certmanagerv1.Issuer{}, servingCert)
@@ -187,6 +189,7 @@ func TestCertManagerRenewsTheWebhookCertificateUnderLoadWithoutARefusedRequest(t
 // A company's own CA stays the same when the serving certificate is renewed,
 // and is replaced itself some day.
 func TestCertManagerIssuesAndRenewsWebhookAndKafkaCertificatesFromACompanyCA(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := certManagerControlPlane(t)
 	companyCA(t, cp)
@@ -252,6 +255,7 @@ func companyCA(t *testing.T, cp *harness.ControlPlane) {
 // While an upgrade changes who issues the certificate, replicas of both modes share the
 // Secret; they agree throughout.
 func TestWebhookCertificateCanSwitchToCertManagerAndBack(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := certManagerControlPlane(t)
 	r := runReplicas(t, cp, map[string]any{"certificates": hourly})
@@ -291,6 +295,7 @@ func TestWebhookCertificateCanSwitchToCertManagerAndBack(t *testing.T) {
 // An operator that starts before cert-manager is not ready, reports what it waits for,
 // and needs no restart.
 func TestOperatorIsNotReadyUntilCertManagerIssuesItsCertificate(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	if err := cp.InstallCertManagerCRDs(t.Context()); err != nil {
@@ -348,6 +353,7 @@ func TestOperatorIsNotReadyUntilCertManagerIssuesItsCertificate(t *testing.T) {
 // Without cert-manager's CRDs Helm refuses the whole release, and names what is
 // missing.
 func TestHelmReportsTheMissingCRDsWhenCertManagerIsNotInstalled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	helm, chart, err := harness.Helm(t.Context(), os.Stderr)

@@ -25,6 +25,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // Short delays, yet long for an API server on a busy machine to see a change.
@@ -343,6 +344,7 @@ func (l *load) connect(ctx context.Context, r *replicas, port int) {
 }
 
 func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator, suite.Heavy)
 	r := startReplicas(t, map[string]any{"certificates": shortRotation})
 	first := r.settled(t, "")
 
@@ -360,6 +362,7 @@ func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) 
 }
 
 func TestOperatorPodsRepairTheCABundleAndFailOverWhenOneStops(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	r := startReplicas(t, map[string]any{})
 	served := r.settled(t, "")

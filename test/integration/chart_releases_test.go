@@ -11,10 +11,12 @@ import (
 	"sigs.k8s.io/yaml"
 
 	operatoroptions "github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // `make record-release` copies the values.yaml of each release, without the repository of the image.
 func TestChartAcceptsTheValuesFileOfEveryEarlierSluiceRelease(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	releases, err := os.ReadDir("../../.release/surface")
 	if err != nil || len(releases) == 0 {
 		t.Fatalf("found no releases: %v", err)
@@ -39,6 +41,7 @@ func TestChartAcceptsTheValuesFileOfEveryEarlierSluiceRelease(t *testing.T) {
 }
 
 func TestChartPrefersADeprecatedValueToTheCurrentOne(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	args := operatorArguments(t, map[string]any{"clusters": map[string]any{"lookInterval": "7m", "resyncInterval": "3m"}})
 	if !slices.Contains(args, "--cluster-resync-interval=7m") {
 		t.Errorf("clusters.lookInterval has no effect: %v", args)

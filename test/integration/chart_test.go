@@ -31,6 +31,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	operatoroptions "github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const withoutCRDRights = "without rights to CRDs"
@@ -109,6 +110,7 @@ func decode[T any](t *testing.T, objects []*unstructured.Unstructured, kind, nam
 }
 
 func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	const (
 		topics     = "kafka.strimzi.io/kafkatopics: list watch"
 		others     = "kafka.strimzi.io/kafkas,kafkanodepools,kafkaconnects,kafkamirrormaker2s: get list watch"
@@ -232,6 +234,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 }
 
 func TestChartGrantsAccessOnlyToTheSecretsListedInItsValues(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	objects := render(t, chartValues["with credentials"])
 	role := decode[rbacv1.Role](t, objects, "Role", "sluice-topics-credentials")
 	if diff := cmp.Diff([]string{"/secrets[007,one]: get"}, rules(role.Rules)); diff != "" || role.Namespace != "default" {
@@ -245,6 +248,7 @@ func TestChartGrantsAccessOnlyToTheSecretsListedInItsValues(t *testing.T) {
 }
 
 func TestValuesFilesForStrimziUsersGrantMinimalAccessToPodsPVCsAndSecrets(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	for _, file := range []string{"values-admission.yaml", "values-beside-strimzi.yaml"} {
 		raw, err := os.ReadFile(filepath.Join("../../charts/sluice", file))
 		var values map[string]any
@@ -269,6 +273,7 @@ func TestValuesFilesForStrimziUsersGrantMinimalAccessToPodsPVCsAndSecrets(t *tes
 }
 
 func TestChartOmitsTheRoleForKafkaCredentialSecretsWhenItIsNotNeeded(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	for _, name := range []string{"as it comes", "with any credentials"} {
 		objects := render(t, chartValues[name])
 		role := decode[rbacv1.Role](t, objects, "Role", "sluice-topics-credentials")
@@ -293,6 +298,7 @@ func rules(in []rbacv1.PolicyRule) []string {
 
 // With any values, the operator accepts its arguments and the table of clusters.
 func TestOperatorAcceptsTheArgumentsAndExternalClustersFileThatTheChartRenders(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	for name, values := range chartValues {
 		t.Run(name, func(t *testing.T) {
 			objects := render(t, values)
@@ -363,6 +369,7 @@ func certManagerCRDs(t *testing.T) string {
 }
 
 func TestChartRendersCertManagerResourcesOnlyWhenEnabled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	tests := map[string]struct {
 		values     string
 		wantIssuer bool
@@ -398,6 +405,7 @@ func TestChartRendersCertManagerResourcesOnlyWhenEnabled(t *testing.T) {
 
 // Regardless of the issuer, the certificate is for the host that the API server calls.
 func TestChartCertificateMatchesTheWebhookHostName(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	const service = "sluice.sluice.svc"
 	tests := map[string]struct {
 		host        string
@@ -439,6 +447,7 @@ func TestChartCertificateMatchesTheWebhookHostName(t *testing.T) {
 
 // Webhooks that fail closed would refuse everything if nobody served them.
 func TestChartOmitsWebhookConfigurationsWhenWebhooksAreDisabled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	for name, want := range map[string]bool{"as it comes": true, "with cert-manager": true, "without webhooks": false} {
 		t.Run(name, func(t *testing.T) {
 			objects := render(t, chartValues[name])
@@ -452,6 +461,7 @@ func TestChartOmitsWebhookConfigurationsWhenWebhooksAreDisabled(t *testing.T) {
 }
 
 func TestChartRefusesUnknownValues(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	tests := map[string]string{
 		"a misspelt value":          `{webhook: {prot: 9443}}`,
 		"a word for a number":       `{replicas: two}`,
@@ -477,6 +487,7 @@ func TestChartRefusesUnknownValues(t *testing.T) {
 }
 
 func TestChartRefusesToEnablePprofOnAnInsecureMetricsEndpoint(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	values := map[string]any{"debug": map[string]any{"enabled": true}, "metrics": map[string]any{"secure": false}}
 	_, err := harness.RenderChart(t.Context(), io.Discard, values)
 	if err == nil || !strings.Contains(err.Error(), "set metrics.secure to true") {
@@ -487,6 +498,7 @@ func TestChartRefusesToEnablePprofOnAnInsecureMetricsEndpoint(t *testing.T) {
 }
 
 func TestNetworkPoliciesOfClustersAdmitTheOperatorsPods(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	policy, err := brokerpod.NetworkPolicy(&apiv1.Kafka{}, harness.Namespace, false)
 	if err != nil {

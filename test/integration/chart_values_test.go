@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const namespacedValues = `watchNamespaces: [default], webhook: {enabled: false}, crds: {install: false}, metrics: {secure: false}, `
@@ -24,6 +25,7 @@ func inlineValues(entries string) (values map[string]any) {
 }
 
 func TestChartValuesAppearInTheRenderedManifests(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	const (
 		deployment = `[?(@.kind=="Deployment")].spec`
@@ -112,6 +114,7 @@ func TestChartValuesAppearInTheRenderedManifests(t *testing.T) {
 
 // A parent chart passes its condition down, and YAML would read these names as a number and a boolean.
 func TestChartQuotesAReleaseNameOrNamespaceThatYAMLWouldMisread(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	helm, chart, err := harness.Helm(t.Context(), io.Discard)
 	if err != nil {
@@ -131,6 +134,7 @@ func TestChartQuotesAReleaseNameOrNamespaceThatYAMLWouldMisread(t *testing.T) {
 }
 
 func TestChartRefusesATagOrDigestInTheImageRepository(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	digest := "@sha256:" + strings.Repeat("0", 64)
 	for repository, refused := range map[string]bool{
@@ -154,6 +158,7 @@ func TestChartRefusesATagOrDigestInTheImageRepository(t *testing.T) {
 }
 
 func TestChartRefusesValuesThatCannotWork(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	for values, wants := range map[string][]string{
 		"watchNamespaces: [a]":                                                                         {"webhook.enabled: ", "crds.install: ", "metrics.secure: "},

@@ -23,10 +23,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestCheckCommandPredictsTheOutagesOfRealBrokers compares what `sluice check` predicts with what real brokers do.
 func TestCheckCommandPredictsTheOutagesOfRealBrokers(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Health)
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers: 4, Racks: []string{"a", "b", "c", "c"},

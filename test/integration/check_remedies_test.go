@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // onCall is somebody who follows the advice of `sluice check`.
@@ -35,9 +36,10 @@ type onCall struct {
 // small disk.
 //
 // Real brokers cannot be made to show UnknownDiskUsage, UnknownQuorum or StaleMetadata at will, so only simulated ones do.
-// TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3 has the kind that needs Kafka 3, and the search of make test-gate has
+// TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3 has the kind that needs Kafka 3, and gate_search_test.go has
 // ControllersReplaced, which needs a dynamic quorum. Only mocks of hosted services show NotRevealed.
 func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
 	t.Parallel()
 	kafkatest.Require(t)
 	if !isolated(t) {
@@ -83,6 +85,7 @@ func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
 }
 
 func TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
 	t.Parallel()
 	c := startMovedOn(t, kafkatest.Start(t, kafka.Options{Version: kafka.KRaft3, Brokers: 3})).onCall(t, "")
 	succeeds(t, c.create(t.Context(), "strict", []int32{0}))

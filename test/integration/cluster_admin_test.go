@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -19,52 +18,37 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const cordoned = "cordoned.log.dirs"
 
-// adminVersions are the versions of Kafka on which the calls of the cluster controller are tried, each starting at an older
-// metadata version that is then raised.
-var adminVersions = map[string]struct {
-	before, after string
-	// cordons reports that the version has cordoned.log.dirs, which takes effect at the metadata version after.
-	cordons bool
-}{
-	"4.2.1": {before: "4.1-IV1", after: "4.2-IV1"},
-	"4.3.2": {before: "4.2-IV1", after: "4.3-IV0", cordons: true},
-	"4.4.0": {before: "4.2-IV1", after: "4.4-IV0", cordons: true},
-}
-
-// TestClusterAdminClientObservesAndChangesRealKafka runs on the default version of Kafka, and on every known one with
-// SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster and build upon each other, because setting the cluster up takes most of
-// the time.
+// The steps share a cluster and build upon each other, because setting the cluster up takes most of the time.
 func TestClusterAdminClientObservesAndChangesRealKafka(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
-	versions := []string{kafka.DefaultVersion}
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
-		versions = kafka.Versions()
-	}
-	for _, version := range versions {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
-			v, known := adminVersions[version]
-			if !known {
-				t.Fatalf("say in adminVersions at which metadata versions Kafka %s should be tried", version)
+			// The cluster starts at an older metadata version without cordons, which is then raised to the version's own.
+			before, after, cordons := "4.1-IV1", kafka.MetadataVersion(version), kafka.HasCordons(version)
+			if cordons {
+				before = "4.2-IV1"
 			}
-			cluster := kafkatest.Start(t, kafka.Options{Version: version, MetadataVersion: v.before, Brokers: 3})
+			cluster := kafkatest.Start(t, kafka.Options{Version: version, MetadataVersion: before, Brokers: 3})
 			a := newAdmin(t, cluster)
 			a.createTopics(t)
-			t.Run("one observation shows the whole cluster", func(t *testing.T) { a.describeCluster(t, v.before) })
-			if v.cordons {
+			t.Run("one observation shows the whole cluster", func(t *testing.T) { a.describeCluster(t, before) })
+			if cordons {
 				t.Run("below its level cordoning is refused", a.refusedCordon)
 			}
-			t.Run("the metadata version rises", func(t *testing.T) { a.raise(t, v.before, v.after) })
-			if v.cordons {
+			t.Run("the metadata version rises", func(t *testing.T) { a.raise(t, before, after) })
+			if cordons {
 				t.Run("at its level a broker is cordoned and uncordoned", a.cordon)
 			}
 			t.Run("options are set for all brokers", a.defaults)
 			t.Run("a broker's min.insync.replicas is refused", a.brokerMinInSync)
 			t.Run("a reassignment in flight shows", a.reassignment)
-			t.Run("a dead broker fails alone and fast", func(t *testing.T) { a.dead(t, v.cordons) })
+			t.Run("a dead broker fails alone and fast", func(t *testing.T) { a.dead(t, cordons) })
 			t.Run("a removed broker comes back clean", a.remove)
 		})
 	}

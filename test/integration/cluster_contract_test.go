@@ -7,10 +7,12 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealKafkaBehavesLikeTheFakeUsedInClusterControllerTests checks that real Kafka behaves as the cluster controller's fake does.
 func TestRealKafkaBehavesLikeTheFakeUsedInClusterControllerTests(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Brokers: 3, MetadataVersion: kafkatest.ClusterContractMetadata, Config: kafkatest.ClusterContractConfig(),

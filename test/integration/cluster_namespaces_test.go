@@ -15,10 +15,12 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // The namespace lost no longer has the operator's Role, as if it had been deleted.
 func TestOperatorRunsKafkaOnlyInConfiguredNamespacesButWebhooksValidateAllNamespaces(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Clusters)
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{Audit: true})}
 	for _, ns := range []string{"allowed", "lost", "other"} {

@@ -17,6 +17,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -27,6 +28,7 @@ const (
 // TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode runs in warn-only mode with the fewest permissions, because the
 // protection must hold there too.
 func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{
 		"controllers": []any{}, "webhook": map[string]any{"warnOnly": true, "failurePolicy": "Ignore"},
@@ -131,6 +133,7 @@ func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.
 
 // The cluster controller gives Sluice the permission to list PVCs.
 func TestKafkaCannotBeDeletedWhileItOwnsPVCsWithProtectedTopics(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{"controllers": []any{"cluster"}})
 	withProtectedTopic := func(ns string) cluster {

@@ -19,6 +19,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // clusterVersions are the resource versions of all objects of a cluster, by kind and name.
@@ -60,6 +61,7 @@ func clusterPool(ns, name string, replicas int64, role string) *apiv1.KafkaNodeP
 // The operator has only the chart's permissions, and the defaults that the API server fills in cause no repeated writes. Broker 2
 // gets its PVC but no pod, because a user's ConfigMap has the name of the broker's ConfigMap.
 func TestOperatorCreatesAKafkaClusterAndThenWritesNothingMore(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Clusters)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, nil)
 	const ns = "kafka"

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/strimzi"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const ourCRDs = 6
@@ -119,6 +120,7 @@ func wantAdmission(t *testing.T, in *harness.Installation) {
 }
 
 func TestHelmInstallsBesideStrimzisCRDs(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	var in *harness.Installation
@@ -142,6 +144,7 @@ func TestHelmInstallsBesideStrimzisCRDs(t *testing.T) {
 
 // The cluster's objects stay in place while Sluice is uninstalled, and the new installation finds them again.
 func TestKafkaClusterSurvivesUninstallingAndReinstallingSluice(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	values := map[string]any{"externalClusters": []any{map[string]any{
@@ -254,6 +257,7 @@ func earlierChart(t *testing.T) string {
 
 // If the CRDs were deleted with the release's old templates, every Kafka and every topic would be deleted too.
 func TestHelmUpgradeFromAChartThatContainedTheCRDsDoesNotDeleteThem(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	in := withHelm(t, cp, earlierChart(t), nil)

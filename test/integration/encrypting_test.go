@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // encryptedPorts are the brokers that use TLS, with the client's current settings.
@@ -45,6 +46,7 @@ func (e *encryptedPorts) encrypt(t *testing.T, ca *kafka.Authority, brokers ...s
 // TestAdminClientKeepsWorkingWhileBrokersSwitchToTLS has brokers move to TLS one after another on the same listener, and
 // then replaces their certificates with their CA. The same client is used all the time.
 func TestAdminClientKeepsWorkingWhileBrokersSwitchToTLS(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.TLS)
 	t.Parallel()
 	ca := authority(t, "first")
 	protocols := func(ofNodes string) map[string]string {

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // mutualNodes are two brokers and a controller that connect to each other, and accept clients, only with mutual TLS.
@@ -232,6 +233,7 @@ const mutualController = 1000
 // TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource compares the behavior of the two classes rather than their bytes, because
 // compilers order constants differently.
 func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.TLS)
 	t.Parallel()
 	kafkatest.Require(t)
 	if err := policy.Available(); err != nil && os.Getenv("CI") != "true" {
@@ -263,9 +265,10 @@ func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 
 // TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites replaces the CA and all certificates while a client writes.
 func TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.TLS)
 	t.Parallel()
 	old, next := authority(t, "old"), authority(t, "next")
-	for _, version := range topicVersions() {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
 			n := startMutualNodes(t, version, old, map[string]string{"ssl.engine.factory.class": brokerconfig.SSLEngineFactoryClassName})
 			c := n.connect(t)
@@ -294,9 +297,6 @@ func TestKafkaNodesReloadReplacedCertificatesWhileAClientWrites(t *testing.T) {
 			}
 			n.noticesARefusal(t)
 		})
-	}
-	if !everyVersion() {
-		return
 	}
 	// This is why the class exists. If it fails with a new version, that version may not need the class.
 	t.Run("not with Kafka's own factory", func(t *testing.T) {

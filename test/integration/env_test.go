@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // patience is the timeout of every wait. It is generous because a loaded two-core machine is slow.
@@ -38,7 +39,7 @@ func controlPlane(t *testing.T, opts harness.ControlPlaneOptions) *harness.Contr
 	t.Helper()
 	opts.Out = os.Stderr
 	opts.Dir = t.TempDir()
-	opts.Audit = opts.Audit || os.Getenv(harness.EnvCalls) != ""
+	opts.Audit = opts.Audit || os.Getenv(suite.EnvCalls) != ""
 	cp, err := harness.StartControlPlane(t.Context(), opts)
 	if err != nil {
 		t.Fatal(err)

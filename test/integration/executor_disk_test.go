@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // isolated runs a test again in namespaces in which it may mount disks, and reports whether the caller is that second run. If
@@ -46,6 +47,7 @@ func isolated(t *testing.T) bool {
 // TestRebalanceWaitsForFreeSpaceWhenATargetDiskIsNearlyFull drains a broker onto another broker, whose disk another process fills
 // in the meantime. A broker exits if its only disk is full.
 func TestRebalanceWaitsForFreeSpaceWhenATargetDiskIsNearlyFull(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Rebalance)
 	t.Parallel()
 	kafkatest.Require(t)
 	if !isolated(t) {

@@ -18,10 +18,12 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestDrainHandlesDeletedTopicsAndBrokerFailures drains one of four brokers while things go wrong.
 func TestDrainHandlesDeletedTopicsAndBrokerFailures(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Rebalance)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 4})
 	r := startMovedOn(t, cluster)

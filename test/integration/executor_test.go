@@ -20,20 +20,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestDrainingMovesReplicasOrLeadershipOffARealBroker has the executor and the command drain a broker of the same Kafka, one
 // after the other.
 func TestDrainingMovesReplicasOrLeadershipOffARealBroker(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Rebalance)
 	t.Parallel()
 	r := startMoved(t, "")
 	t.Run("by the executor", r.executorDrains)
 	r.deleteAllTopics(t)
-	t.Run("by the command", r.commandDrains)
-	r.deleteAllTopics(t)
 	t.Run("of its leadership", r.commandDemotes)
 	r.deleteAllTopics(t)
 	t.Run("of its leadership beside a copy", r.commandDemotesBesideACopy)
+}
+
+func TestRebalanceCommandDrainsARealBroker(t *testing.T) {
+	suite.Declare(t, suite.Quick, suite.Rebalance)
+	t.Parallel()
+	startMoved(t, "").commandDrains(t)
 }
 
 // deleteAllTopics makes way for the next test.
@@ -60,12 +66,12 @@ func (r *moved) deleteAllTopics(t *testing.T) {
 
 // executorDrains drains a real broker, and stops a run half-way.
 //
-// How long the drain takes is logged beside the time that no order of moves can beat. With SLUICE_KAFKA_VERSIONS=all, the drain
+// How long the drain takes is logged beside the time that no order of moves can beat. At the nightly level, the drain
 // is three times as large, so that the fixed cost of a run hardly counts.
 func (r *moved) executorDrains(t *testing.T) {
 	const partitions = 9
 	size := 16 << 20
-	if everyVersion() {
+	if suite.Reaches(suite.Nightly) {
 		size *= 3
 	}
 	var lists [][]int32

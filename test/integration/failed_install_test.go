@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const somePolicies = `--set-json=policies=[{"name":"teams"}]`
@@ -85,6 +86,7 @@ func (h helmUser) wantPreflight(want string, args ...string) []*unstructured.Uns
 }
 
 func TestFailedInstallationLeavesNoWebhooks(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	h := newHelmUser(t)
 	ctx, c := t.Context(), h.cp.Client
@@ -119,6 +121,7 @@ func TestFailedInstallationLeavesNoWebhooks(t *testing.T) {
 }
 
 func TestHelmVerifiesThatTheImageCanBePulledBeforeFirstRegisteringWebhooks(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	h := newHelmUser(t)
 	// Argo CD renders the chart without a connection. Helm and Flux have one.
@@ -179,6 +182,7 @@ func TestHelmVerifiesThatTheImageCanBePulledBeforeFirstRegisteringWebhooks(t *te
 
 // The guide to Argo CD puts the webhook configurations into a sync wave that waits for a ready operator.
 func TestOperatorBecomesReadyBeforeItsWebhooksAreRegistered(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	for _, o := range []client.Object{&admissionv1.ValidatingWebhookConfiguration{}, &admissionv1.MutatingWebhookConfiguration{}} {

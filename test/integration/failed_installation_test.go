@@ -18,9 +18,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/status"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/strimzi"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestInstallationThatCannotWorkSaysWhy(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	in, err := controlPlane(t, harness.ControlPlaneOptions{}).PrepareChart(t.Context())
 	if err != nil {

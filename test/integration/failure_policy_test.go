@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const ignoreFailures = "webhook: {failurePolicy: Ignore}"
@@ -33,6 +34,7 @@ func failurePolicies(t *testing.T, values string) map[string]admissionv1.Failure
 }
 
 func TestWebhookFailurePolicyValueDoesNotAffectTheDeletionAndPodWebhooks(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	defaults := failurePolicies(t, "")
 	for _, name := range []string{"kafkas", "kafkanodepools", "scale.kafkanodepools", "kafkatopics", "kafkarebalances", "kafkaconnects", "kafkamirrormaker2s"} {
@@ -60,6 +62,7 @@ func TestWebhookFailurePolicyValueDoesNotAffectTheDeletionAndPodWebhooks(t *test
 }
 
 func TestChartNotesSayWhatHappensWhileSluiceIsDown(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	h := newHelmUser(t)
 	const refused, accepted = "cannot be applied while Sluice is down", "created and updated without any check"
@@ -73,6 +76,7 @@ func TestChartNotesSayWhatHappensWhileSluiceIsDown(t *testing.T) {
 }
 
 func TestFailurePolicyIgnoreAcceptsChangesWhileNoOperatorRuns(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in := installation(t, harness.ControlPlaneOptions{}, inlineValues(ignoreFailures))
 	installCRDs(t, in.ControlPlane)

@@ -1,5 +1,3 @@
-//go:build gate
-
 package integration
 
 import (
@@ -21,6 +19,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 var (
@@ -56,6 +55,7 @@ const (
 // Each round changes the damage, asks the gate about every node, and then kills one of them and writes to every partition.
 // The answers about the other nodes are compared with a prediction from the true state, which every kill must confirm.
 func TestCheckCommandNeverApprovesANodeStopThatCausesAnOutage(t *testing.T) {
+	suite.Declare(t, suite.Search, suite.Health, suite.Alone)
 	if err := kafka.Available(); err != nil {
 		t.Fatal(err)
 	}
@@ -207,7 +207,7 @@ func (w *gateWalk) play(round uint64) {
 		a.predicted = w.predict(a.before, a.node)
 	}
 	report := func(a gateAnswer, problem string) {
-		w.t.Errorf("%s\nseed %d, round %d%s; replay it with: make test-gate SEED=%[2]d\n%[5]s\n%s\n%s", problem, w.seed, round, scene, a, w.describe(a.before), a.output)
+		w.t.Errorf("%s\nseed %d, round %d%s; replay it with: go test ./test/integration -timeout 1h -run %[8]s -gate-seed %[2]d\n%[5]s\n%s\n%s", problem, w.seed, round, scene, a, w.describe(a.before), a.output, w.t.Name())
 	}
 	for _, a := range answers {
 		w.totals.addAnswer(a, healthy)

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // chartWithStrimzisCRDs returns the folder of a chart that has CRDs where Strimzi's has them.
@@ -68,6 +69,7 @@ func wantStrimzisCRDsToStay(t *testing.T, cp *harness.ControlPlane, in *harness.
 }
 
 func TestHelmInstallsStrimziAfterSluice(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	in := withHelm(t, cp, "", nil)
@@ -78,6 +80,7 @@ func TestHelmInstallsStrimziAfterSluice(t *testing.T) {
 
 // Helm 3 adds the CRDs that are missing, and leaves the others.
 func TestWarningEventIsEmittedWhileStrimziRunsOnSluicesCRDs(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	in := withHelm(t, cp, "", nil)

@@ -13,11 +13,13 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestBrokerRefusesCallsThatLackTheRequiredACLs checks the ACL behavior of the test brokers, on which the tests of missing
 // permissions rely.
 func TestBrokerRefusesCallsThatLackTheRequiredACLs(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},

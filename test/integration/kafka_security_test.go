@@ -8,7 +8,6 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -21,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -193,14 +193,10 @@ func (w way) client(t *testing.T, s *secured) *kafkaclient.Client {
 }
 
 // TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes connects to one broker with every valid and every invalid setting.
-// It runs on the default version of Kafka, and on every known version with SLUICE_KAFKA_VERSIONS=all.
 func TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
-	versions := []string{kafka.DefaultVersion}
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
-		versions = kafka.Versions()
-	}
-	for _, version := range versions {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) { startSecured(t, version).run(t) })
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -13,17 +12,13 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-// TestAdminClientPassesTheSameChecksOnRealKafkaAsOnKfake runs on the default version of Kafka, and on every known
-// one with SLUICE_KAFKA_VERSIONS=all.
 func TestAdminClientPassesTheSameChecksOnRealKafkaAsOnKfake(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
-	versions := []string{kafka.DefaultVersion}
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
-		versions = kafka.Versions()
-	}
-	for _, version := range versions {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
 			cluster := kafkatest.Start(t, kafka.Options{Version: version})
 			traits := kafkatest.Real
@@ -89,6 +84,7 @@ func outage(t *testing.T, cluster *kafka.Cluster) {
 
 // TestRequestsAreSplitToFitKafkasLimits runs on real Kafka, which has limits on requests that kfake lacks.
 func TestRequestsAreSplitToFitKafkasLimits(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Heap: "512m",
@@ -147,6 +143,7 @@ func wantCalls(t *testing.T, calls *kafkatest.Calls, want map[string]int) {
 
 // TestAdminCallsSucceedWhileOneBrokerIsDown makes calls that must pass over the dead broker.
 func TestAdminCallsSucceedWhileOneBrokerIsDown(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 3})
 	c, _ := kafkaClient(t, cluster.Bootstrap())
@@ -188,6 +185,7 @@ func TestAdminCallsSucceedWhileOneBrokerIsDown(t *testing.T) {
 }
 
 func TestStartingATestBrokerWithAnInvalidConfigFailsEarlyAndNamesTheConfig(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	kafkatest.Require(t)
 	dir := t.TempDir()

@@ -24,11 +24,13 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete compares what `sluice validate --bootstrap-server`
 // predicts with what real brokers delete.
 func TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers: 2,

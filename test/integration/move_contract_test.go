@@ -3,7 +3,6 @@ package integration
 import (
 	"context"
 	"errors"
-	"os"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -11,17 +10,15 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealKafkaBehavesLikeTheSimulatorDuringReassignments checks that real Kafka behaves as the simulator does in everything that
-// the rebalance executor relies on. It runs on the default version, and on every known version with SLUICE_KAFKA_VERSIONS=all.
+// the rebalance executor relies on.
 func TestRealKafkaBehavesLikeTheSimulatorDuringReassignments(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
-	versions := []string{kafka.DefaultVersion}
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
-		versions = kafka.Versions()
-	}
-	for _, version := range versions {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
 			cluster := kafkatest.Start(t, kafka.Options{
 				Version: version, Brokers: 3, LogDirs: 3,

@@ -21,6 +21,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // tenants is a Kubernetes cluster whose users have permissions only in some namespaces.
@@ -31,6 +32,7 @@ type tenants struct {
 
 // Alice's operator is in the namespace sluice and watches a1 and a2. Bob's is in b and watches b.
 func TestTwoNamespacedInstallationsWorkSideBySide(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{ControllerManager: true, Audit: true})}
 	for user, namespaces := range map[string][]string{"alice": {harness.Namespace, "a1", "a2", "other"}, "bob": {"b"}} {
@@ -83,6 +85,7 @@ func TestTwoNamespacedInstallationsWorkSideBySide(t *testing.T) {
 }
 
 func TestChartAddsKafkaPermissionsToTheViewEditAndAdminClusterRoles(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{ControllerManager: true})}
 	e.must(e.cp.Install(t.Context(), render(t, map[string]any{"rbac": map[string]any{"aggregateTo": []string{"view", "edit", "admin"}}})))

@@ -12,15 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef/generate"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-// optionVersions returns the Kafka versions whose classes are queried. That is one version by default, because each takes
-// seconds, and all versions with SLUICE_KAFKA_VERSIONS=all.
+// optionVersions is like kafka.SelectedVersions, but all versions include those that no test starts.
 func optionVersions() []string {
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
+	if os.Getenv(kafka.EnvVersions) == "all" {
 		return generate.Versions
 	}
-	return []string{kafka.DefaultVersion}
+	return kafka.SelectedVersions()
 }
 
 func needJava(t *testing.T) {
@@ -38,6 +38,7 @@ func needJava(t *testing.T) {
 // TestGeneratedConfigDefinitionsMatchThoseInTheKafkaJars generates the table of configs again, and compares it with the committed
 // table.
 func TestGeneratedConfigDefinitionsMatchThoseInTheKafkaJars(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	needJava(t)
 	if !slices.Equal(generate.Versions, configdef.Versions()) {
@@ -84,6 +85,7 @@ var judgedOnlyByKafka = []string{"controller.quorum.voters", "controller.quorum.
 // TestConfigValuesAreParsedAsKafkaParsesThem gives Kafka's own parser and validators many values for each config, and wants the
 // same verdict and the same equality.
 func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	needJava(t)
 	values := []string{

@@ -19,10 +19,12 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // A webhook that fails closed must not block unrelated requests, nor deletions.
 func TestWebhooksDoNotBlockDeletingTopicsOrNamespacesWhileTheOperatorIsStopped(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{ControllerManager: true}, nil)
 	ctx, c := t.Context(), in.Client

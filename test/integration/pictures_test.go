@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 var renderWith = flag.String("render-with", "", "render the pictures again with this binary of freeze; `make pictures` sets it")
@@ -20,6 +21,7 @@ var renderWith = flag.String("render-with", "", "render the pictures again with 
 // TestPicturesInTheDocsMatchTheRealCommandOutput fails if a picture in docs/images differs from the command's output in more than
 // its numbers.
 func TestPicturesInTheDocsMatchTheRealCommandOutput(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Docs)
 	t.Parallel()
 	t.Run("refusal", pictureOfRefusal)
 	t.Run("check", pictureOfCheck)

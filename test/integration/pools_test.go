@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // cluster is a Kafka that runs: three controllers and four brokers with what the
@@ -142,6 +143,7 @@ func (c cluster) awaitAnswer(t *testing.T, request func() error, check func(refu
 }
 
 func TestNodePoolChangesAreValidatedThroughTheAPIServer(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	// The test publishes the facts of these clusters itself, so the cluster controller is disabled.
 	in, op := install(t, harness.ControlPlaneOptions{ControllerManager: true}, map[string]any{"controllers": []any{"topic", "volumes"}})

@@ -11,6 +11,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // installPruned installs the chart beside CRDs that do not know templatedVolumes,
@@ -38,6 +39,7 @@ func installPruned(t *testing.T) *harness.Installation {
 }
 
 func TestPodsGetTemplatedVolumesFromAnAnnotationWhenTheCRDLacksTheField(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in := installPruned(t)
 	list := []apiv1.TemplatedVolume{templatedSecret("creds", "field-{nodeId}")}

@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -35,6 +36,7 @@ const (
 // TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka runs the binary where a rebalance could claim too much, never end, or
 // leave something behind.
 func TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Rebalance)
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers:   4,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -21,26 +20,16 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-// hasCordons reports for each version of Kafka whether it has cordoned.log.dirs.
-var hasCordons = map[string]bool{"4.2.1": false, "4.3.2": true, "4.4.0": true}
-
-// TestReplicationFactorsAreRaisedAndLoweredOnRealKafka runs on the default version of Kafka, and on every known one
-// with SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster of three brokers, the
-// first two on one rack.
+// The steps share a cluster of three brokers, the first two on one rack.
 func TestReplicationFactorsAreRaisedAndLoweredOnRealKafka(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Rebalance)
 	t.Parallel()
-	versions := []string{kafka.DefaultVersion}
-	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
-		versions = kafka.Versions()
-	}
-	for _, version := range versions {
+	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
-			cordons, known := hasCordons[version]
-			if !known {
-				t.Fatalf("say in hasCordons whether Kafka %s has them", version)
-			}
+			cordons := kafka.HasCordons(version)
 			r := startMoved(t, version)
 			t.Run("the client's calls work as specified", func(t *testing.T) {
 				kafkatest.ReassignContract(t, kafkatest.Moved{Reassigner: r.Client, Create: r.create, Go: func(string) {}})

@@ -1,5 +1,3 @@
-//go:build gate
-
 package integration
 
 import (
@@ -23,6 +21,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // This file uses none of the product's code.
@@ -43,9 +42,9 @@ type rolledCluster struct {
 }
 
 func TestRollingRestartScriptTakesOneNodeDownAtATime(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health, suite.Heavy)
 	for name, combined := range map[string]bool{"combined controllers": true, "dedicated controllers": false} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			c := startRolledCluster(t, combined)
 			for _, minISR := range []string{"1", "2"} {
 				c.setConfig(kmsg.ConfigResourceTypeTopic, "orders", "min.insync.replicas", minISR)

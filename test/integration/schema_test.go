@@ -15,11 +15,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestCRDsAndGeneratedObjectsWorkWithARealAPIServer groups the tests that need only an API server with the CRDs. They share that
 // server, and each has its own namespace.
 func TestCRDsAndGeneratedObjectsWorkWithARealAPIServer(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	installCRDs(t, cp)

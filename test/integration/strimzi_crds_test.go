@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/strimzi"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -31,6 +32,7 @@ func strimziCRDs(t *testing.T, version string) []*unstructured.Unstructured {
 
 // Strimzi's CRD refuses the whole status for one value that it does not know.
 func TestAutoRebalanceStatusFieldIsValidUnderTheStrimziCRDs(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	if err := cp.Install(t.Context(), strimziCRDs(t, strimzi12)); err != nil {

@@ -24,30 +24,18 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-// everyVersion reports whether to also run the slow tests.
-func everyVersion() bool { return os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" }
-
-// topicVersions are the versions of Kafka that topics are kept on: the default one,
-// and all with SLUICE_KAFKA_VERSIONS=all.
-func topicVersions() []string {
-	if everyVersion() {
-		return testkafka.Versions()
-	}
-	return []string{testkafka.DefaultVersion}
-}
 
 // TestTopicControllerHandlesPermissionsLimitsAndExternalChanges covers everything but the normal lifecycle of topics. Its
 // subtests run in order, and share one API server and one Kafka for each version.
 func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics, suite.StartsFirst)
 	t.Parallel()
 	tests := []struct {
 		name   string
 		run    func(*topicEnv)
 		labels map[string]string
-		// long marks a test that takes minutes, and runs only with SLUICE_KAFKA_VERSIONS=all.
-		long bool
 	}{
 		// This test restarts Kafka, which is quick while Kafka has no topics.
 		{name: "undeletable", run: topicsThatKafkaKeeps},
@@ -57,7 +45,7 @@ func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T)
 		{name: "quota", run: topicsUnderAQuota},
 		{name: "haste", run: topicsInHaste},
 		{name: "restart", run: topicsThroughARestart},
-		{name: "thousands", run: thousandsOfTopics, long: true},
+		{name: "thousands", run: thousandsOfTopics},
 		// Changes are made while no operator runs that could judge them.
 		{name: "options", run: topicsWithManyOptions, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		// This test installs the chart again, with its own table of clusters.
@@ -69,7 +57,7 @@ func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T)
 	for _, test := range tests {
 		namespaces = append(namespaces, test.name)
 	}
-	for _, version := range topicVersions() {
+	for _, version := range testkafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {
 			kafka := testkafka.Options{
 				// The partitions of these tests fill a heap of 512m, and the broker then does little but collect garbage.
@@ -87,10 +75,6 @@ func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T)
 			}
 			in, cluster := topicPartsOn(t, kafka, harness.ControlPlaneOptions{}, namespaces...)
 			for _, test := range tests {
-				if test.long && !everyVersion() {
-					t.Logf("%s: left to `make test-all`", test.name)
-					continue
-				}
 				t.Run(test.name, func(t *testing.T) { test.run(newTopicEnv(t, in, cluster, test.name, test.labels)) })
 			}
 		})

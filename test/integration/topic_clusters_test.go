@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // clustersEnv is an operator without a table of clusters.
@@ -27,13 +28,11 @@ type clustersEnv struct {
 	servers map[string][]string
 }
 
-// everything enables the parts that take minutes, too.
-var everything = os.Getenv("SLUICE_KAFKA_VERSIONS") == "all"
-
 // TestTopicsAreReconciledAsClustersAreAddedAndRemoved lets one operator serve the clusters that Kafka resources describe, and
-// changes these resources in every way while it runs. With SLUICE_KAFKA_VERSIONS=all, it also waits for the operator's periodic
+// changes these resources in every way while it runs. At the nightly level, it also waits for the operator's periodic
 // checks.
 func TestTopicsAreReconciledAsClustersAreAddedAndRemoved(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	const ns, login = "clusters", "LOGIN"
 	kafkas := map[string]*testkafka.Cluster{
@@ -256,7 +255,7 @@ func strimziTakesOver(e *clustersEnv) {
 	}
 	e.waitMeasured("one", metricBatches, func(_ float64, there bool) bool { return !there })
 	e.createOf("one", 25, 26)
-	if everything {
+	if suite.Reaches(suite.Nightly) {
 		// The operator notices this at its next search for pod sets.
 		if err := e.kube.Delete(e.Context(), set); err != nil {
 			e.Fatal(err)
@@ -286,7 +285,7 @@ func credentialsChange(e *clustersEnv, servers []string) {
 		e.Errorf("it says %q", note)
 	}
 	steps := []struct{ user, password string }{{"first", "wrong"}, {"first", "first-secret"}, {"second", "second-secret"}}
-	if !everything {
+	if !suite.Reaches(suite.Nightly) {
 		steps = steps[:2] // a Secret that did work is read again after a minute
 	}
 	for _, step := range steps {

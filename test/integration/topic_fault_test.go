@@ -15,6 +15,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/gate"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // passing has the operator treat any outage as a short one, however long a busy machine
@@ -23,6 +24,7 @@ const passing = "--unreachable-after=1h"
 
 // topicsThroughAnOutage stops Kafka in the middle of a thousand topics.
 func topicsThroughAnOutage(e *topicEnv) {
+	suite.Scene(e.T, suite.Nightly)
 	const n = 1000
 	e.start(passing, "--max-batch-size=100")
 	wrong := e.watchWrong()
@@ -109,6 +111,7 @@ func (e *topicEnv) waitUnreachable() {
 // topicsThroughCrashes kills the operator twice in the middle of a batch of a
 // thousand: while finalizers are put on, and while statuses are written.
 func topicsThroughCrashes(e *topicEnv) {
+	suite.Scene(e.T, suite.Nightly)
 	const n, marked, ready = 1000, 300, 400
 	e.createTopics(n)
 	wrong := e.watchWrong()

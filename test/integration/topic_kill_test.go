@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // The roles of the resources in a round, by their number.
@@ -30,8 +31,9 @@ const (
 // write arrives, and after it took effect but before the operator sees the response. The next operator must finish the work, and
 // do nothing twice.
 //
-// Without SLUICE_KAFKA_VERSIONS=all only every fifth of these cases is tried.
+// Below the nightly level, only every fifth of these cases is tried.
 func TestTopicsConvergeAfterTheOperatorIsKilled(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	g := &gate.Gate{}
 	relay, err := gate.NewRelay(g, "")
@@ -66,7 +68,7 @@ func TestTopicsConvergeAfterTheOperatorIsKilled(t *testing.T) {
 	round := 0
 	for nth := 1; ; nth++ {
 		for _, fate := range []gate.Fate{gate.Lose, gate.Mute} {
-			if round++; !everyVersion() && round%5 != 1 {
+			if round++; !suite.Reaches(suite.Nightly) && round%5 != 1 {
 				continue
 			}
 			end := false

@@ -18,6 +18,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // requirePolicy ends a test where the brokers have no policy, as kafkatest.Require does.
@@ -157,6 +158,7 @@ func (e *topicEnv) renewed(n int, before kadm.TopicDetails) {
 // thousandsOfTopics are reconciled in slices, with two calls each and no write, by an
 // operator that made them and by one that knows nothing of them.
 func thousandsOfTopics(e *topicEnv) {
+	suite.Scene(e.T, suite.Nightly)
 	const n, batches = 2100, 3
 	e.start("--resync-interval=6s")
 	began := time.Now()

@@ -12,11 +12,13 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // Nothing can be created in a terminating namespace, not even Events, but the finalizers must still be removed, whatever happened
 // to Kafka. The subtests run in order, and share one API server and one Kafka.
 func TestDeletingANamespaceDeletesItsTopics(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	const n = 100
 	in, cluster := topicParts(t, harness.ControlPlaneOptions{ControllerManager: true}, "up", "kept", "forgood")

@@ -34,6 +34,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // strimziTopics is the value of the label that Strimzi's Deployment selects by.
@@ -116,6 +117,7 @@ func topicOnlyParts(t *testing.T, options testkafka.Options) (*harness.ControlPl
 // Role, its argument, and its variables except for Kafka's address. It then runs with the variables for TLS and authentication,
 // both those of Strimzi 0.51 and those of 1.0 and newer, and with the variables for Cruise Control.
 func TestTopicOnlyModeRunsInStrimzisStandaloneDeployment(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	authority, err := testkafka.NewAuthority("brokers")
 	if err != nil {

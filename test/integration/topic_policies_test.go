@@ -20,9 +20,11 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestApplyingExportedTopicsChangesNothingInKafkaAndPoliciesAreEnforced(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{}, []topicTest{
 		{name: "exported", run: exportedTopicsAreAppliedWithoutAWrite},

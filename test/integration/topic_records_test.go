@@ -23,6 +23,7 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // The namespaces of scenes.
@@ -48,6 +49,7 @@ const (
 // wrong change would delete. Results are read from Kafka: two brokers with ACLs, a policy and tiered storage, which create topics
 // for producers and check the retention twice a second.
 func TestTopicsLoseNoRecordsWhenKafkaTopicsAreAddedRestoredOrBadlyEdited(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	t.Parallel()
 	stage := newStage(t)
 	// Each of these would delete the records of the topic, if only its configs were applied.

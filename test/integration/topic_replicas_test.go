@@ -19,9 +19,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestTopicChangesCompleteDespiteACrashOrBrokerRestarts(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Brokers: 3}, []topicTest{
 		{name: "copied", run: factorsChangeDespiteACrash},

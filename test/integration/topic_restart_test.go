@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // topicsThroughARestart restarts the broker gracefully in the middle of a thousand topics, as an upgrade would.
@@ -95,16 +96,14 @@ func topicsThatKafkaKeeps(e *topicEnv) {
 	}
 }
 
-// topicsWhileBrokersAreRestarted restarts one of three brokers while topics are made that ask for all of them, as an upgrade of
-// the cluster would; with SLUICE_KAFKA_VERSIONS=all one after the other. A brief absence of a broker must not put any topic into
+// topicsWhileBrokersAreRestarted restarts three brokers in turn while topics are made that ask for all of them, as an upgrade of
+// the cluster would. A brief absence of a broker must not put any topic into
 // an error state, even though Kafka refuses the replication factor meanwhile.
 func topicsWhileBrokersAreRestarted(e *topicEnv) {
+	suite.Scene(e.T, suite.Nightly)
 	e.start()
 	wrong := e.watchWrong()
 	brokers := e.kafka.Brokers()
-	if !everyVersion() {
-		brokers = brokers[:1]
-	}
 	restarted := make(chan error, 1)
 	go func() {
 		for _, broker := range brokers {

@@ -1,20 +1,18 @@
-//go:build strimzi
-
 package integration
 
 import (
 	"testing"
 
+	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/sequences"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestProtectedTopicLosesNoRecordsBesideStrimzisTopicOperator is TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker with
 // Strimzi's own Topic Operator. Most scenarios start with it, and the others may hand their topics over to it.
 func TestProtectedTopicLosesNoRecordsBesideStrimzisTopicOperator(t *testing.T) {
-	if *topicOperatorJars == "" {
-		t.Fatal("-topic-operator is missing: run make test-protection STRIMZI_HOME=DIR")
-	}
-	stage := newSearchStage(t, *topicOperatorJars)
+	suite.Declare(t, suite.Nightly, suite.Strimzi, suite.Heavy)
+	stage := newSearchStage(t, harness.TopicOperatorJars(t))
 	playAndCompare(t, stage, "contract", sequences.StrimziContract(), &sequences.Totals{})
-	search(t, stage, sequences.Strimzi, sequences.Strimzi, sequences.Strimzi, sequences.Strimzi, sequences.Sluice)
+	search(t, stage, suite.Rounds(t, 20, 100), sequences.Strimzi, sequences.Strimzi, sequences.Strimzi, sequences.Strimzi, sequences.Sluice)
 }

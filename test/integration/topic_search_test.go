@@ -8,13 +8,10 @@ import (
 	"testing"
 
 	"github.com/sluice-kafka/sluice/test/sequences"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-var (
-	searchedSequences = flag.Int("sequences", 20, "number of sequences that the search on real parts plays")
-	firstSeed         = flag.Uint64("first-seed", 0, "seed of the first scenario")
-	topicOperatorJars = flag.String("topic-operator", "", "folder with the jars of Strimzi's Topic Operator")
-)
+var firstSeed = flag.Uint64("first-seed", 0, "seed of the first scenario")
 
 // sequencesAtOnce share a Kafka resource and the brokers' defaults. With more, some topic would refuse almost every change of these.
 const sequencesAtOnce = 5
@@ -22,16 +19,17 @@ const sequencesAtOnce = 5
 // TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker plays the search of test/sequences with a real API server, the
 // chart's webhooks and a real broker. After a handover, the model of Strimzi's Topic Operator works on them.
 func TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Protection)
 	t.Parallel()
-	search(t, newSearchStage(t, ""), sequences.Sluice, sequences.Sluice, sequences.External, sequences.Sluice)
+	search(t, newSearchStage(t, ""), suite.Rounds(t, 20, 100), sequences.Sluice, sequences.Sluice, sequences.External, sequences.Sluice)
 }
 
 // search also plays each scenario in the simulation, which must agree after every step. That is the contract of the
 // fake Kafka, the fake API server and the model of Strimzi.
-func search(t *testing.T, stage *searchStage, operators ...sequences.Operator) {
+func search(t *testing.T, stage *searchStage, count uint64, operators ...sequences.Operator) {
 	t.Helper()
 	var totals sequences.Totals
-	for seed := *firstSeed; totals.Sequences < *searchedSequences; seed++ {
+	for seed := *firstSeed; totals.Sequences < int(count); seed++ {
 		scenario := sequences.Generate(seed, operators[seed%uint64(len(operators))], sequencesAtOnce)
 		playAndCompare(t, stage, fmt.Sprint("seed-", seed), scenario, &totals)
 	}

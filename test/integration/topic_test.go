@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // topicTest has a namespace of its own.
@@ -19,20 +20,27 @@ type topicTest struct {
 	labels map[string]string
 }
 
-// TestTopicsInKafkaFollowTheirKafkaTopicResources and TestTopicsAreCreatedAndDeletedDespiteOutagesAndCrashes run the installed
-// operator under the chart's own roles.
-func TestTopicsInKafkaFollowTheirKafkaTopicResources(t *testing.T) {
+func TestTopicsGetTheirConfigsAndReportConflicts(t *testing.T) {
+	suite.Declare(t, suite.Quick, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
-		{name: "lifecycle", run: topicLifecycle},
 		// Admission would refuse most of the mistakes that this test wants the controller to see.
 		{name: "conflicts", run: topicConflicts, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		{name: "options", run: topicOptions},
+	})
+}
+
+func TestTopicsInKafkaFollowTheirKafkaTopicResources(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
+	t.Parallel()
+	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
+		{name: "lifecycle", run: topicLifecycle},
 		{name: "schema", run: topicsUnderALesserSchema},
 	})
 }
 
 func TestTopicsAreCreatedAndDeletedDespiteOutagesAndCrashes(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		// This test restarts Kafka, which is quick while Kafka has no topics.

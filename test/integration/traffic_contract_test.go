@@ -18,11 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestRealKafkaReportsTrafficAndConsumerGroupsLikeTheSimulator checks that real Kafka behaves as the simulator does, and measures
 // traffic as a user who gets DESCRIBE on more and more resources.
 func TestRealKafkaReportsTrafficAndConsumerGroupsLikeTheSimulator(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Kafka)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Authorize: true, Users: map[string]string{"sluice": "sluice-secret"},

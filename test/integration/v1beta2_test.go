@@ -14,9 +14,11 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestOperatorAndUninstallKeepFieldsThatOnlyV1beta2Has(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Operator)
 	t.Parallel()
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	installCRDsWithV1beta2(t, in, true)

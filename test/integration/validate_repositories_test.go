@@ -13,11 +13,13 @@ import (
 	validatecli "github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestValidateNeverReportsADestructiveCommitAsSafe validates the source files of each commit, and what the real kustomize and
-// Helm render from them. make test-gitops checks the lists of deleted resources against Argo CD.
+// Helm render from them. An end-to-end test checks the lists of deleted resources against Argo CD.
 func TestValidateNeverReportsADestructiveCommitAsSafe(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	all, err := cases.Repositories()
 	sluice, errSluice := harness.Binary(t.Context())

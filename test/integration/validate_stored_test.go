@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // oldMistakes are stored beside liveObjects. The user "tenant" may list only the topics of one namespace.
@@ -47,6 +48,7 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: tenant}]
 `
 
 func TestValidateCommandReportsMistakesInResourcesAlreadyInTheAPIServer(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	report := func(kubeconfig, args string) (string, int) {

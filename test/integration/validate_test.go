@@ -22,6 +22,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // liveObjects are there before anything is validated.
@@ -117,12 +118,13 @@ func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string)
 // TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory judges an annotation of 40 KiB whose aliases stand for more
 // than 100 MiB.
 func TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	// A child shares its parent's memory until it executes its binary, and that memory counts toward its peak. The parent is
 	// therefore a new process, in which no other test has run.
 	const inside = "SLUICE_TEST_STAYS_SMALL"
 	if os.Getenv(inside) == "" {
-		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestValidateRefusesHugeYAMLAliasExpansionsUsingLittleMemory$")
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = append(os.Environ(), inside+"=true")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v\n%s", err, out)

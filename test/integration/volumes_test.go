@@ -20,6 +20,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // drift is an installation whose operator the tests restart.
@@ -42,6 +43,7 @@ func (d *drift) restart(t *testing.T) {
 }
 
 func TestPodsRestartOneAtATimeWhenTheirTemplatedVolumesAreOutdated(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in, err := controlPlane(t, harness.ControlPlaneOptions{}).InstallChart(t.Context(), os.Stderr, nil)
 	if err != nil {

@@ -10,9 +10,11 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestWarnOnlyWebhookAdmitsInvalidSpecsButStillRefusesDangerousChanges(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Admission)
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{"controllers": []any{}, "webhook": map[string]any{"warnOnly": true}})
 	a, ctx := newCluster(t, in, "live"), t.Context()

@@ -1,14 +1,18 @@
 package kafka
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"text/template"
+
+	"golang.org/x/mod/semver"
 )
 
-// DefaultVersion is the Kafka that is used where none is named.
+// DefaultVersion is the Kafka that a test starts if it names none. The product's default is configdef.Latest.
 const DefaultVersion = "4.3.2"
 
 // NextVersion is the version to which docs/guides/upgrade-kafka.md upgrades from DefaultVersion.
@@ -43,6 +47,24 @@ var kafka3 = map[string]release{KRaft3: {metadata: "3.9-IV0"}, ZooKeeper3: {zooK
 
 // Versions returns the Kafka versions that tests can start and that Sluice runs, in ascending order.
 func Versions() []string { return slices.Sorted(maps.Keys(releases)) }
+
+// EnvVersions selects the versions for the tests whose result depends on Kafka's version: all, or a comma-separated list.
+const EnvVersions = "SLUICE_KAFKA_VERSIONS"
+
+// SelectedVersions returns the versions that EnvVersions names, or else DefaultVersion.
+func SelectedVersions() []string {
+	list := cmp.Or(os.Getenv(EnvVersions), DefaultVersion)
+	if list == "all" {
+		return Versions()
+	}
+	return strings.Split(list, ",")
+}
+
+// MetadataVersion returns the metadata version of a new cluster, for one of Versions.
+func MetadataVersion(version string) string { return releases[version].metadata }
+
+// HasCordons reports whether a version has cordoned.log.dirs (KIP-1066).
+func HasCordons(version string) bool { return semver.Compare("v"+version, "v4.3") >= 0 }
 
 func releaseOf(version string) (release, error) {
 	r, known := releases[version]

@@ -1,6 +1,4 @@
-//go:build kafka3
-
-// Package kafka3 tests on real brokers what Sluice does with Kafka 3. `make test-kafka3` runs it.
+// Package kafka3 tests on real brokers what Sluice does with Kafka 3.
 package kafka3
 
 import (

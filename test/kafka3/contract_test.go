@@ -1,5 +1,3 @@
-//go:build kafka3
-
 package kafka3
 
 import (
@@ -12,9 +10,11 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestRealKafka3ReportsTrafficAndConsumerGroupsLikeTheSimulator(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Kafka)
 	onBoth(t, kafka.Options{}, func(t *testing.T, c *cluster, _ bool) {
 		kafkatest.PrepareTraffic(t, c.nodes.Bootstrap())
 		kafkatest.TrafficContract(t, c)
@@ -23,6 +23,7 @@ func TestRealKafka3ReportsTrafficAndConsumerGroupsLikeTheSimulator(t *testing.T)
 
 // TestRealKafka3WithKRaftOrZooKeeperBehavesLikeTheSimulator checks that real Kafka 3 behaves as the simulator does.
 func TestRealKafka3WithKRaftOrZooKeeperBehavesLikeTheSimulator(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Kafka)
 	onBoth(t, kafka.Options{Brokers: 3, LogDirs: 3}, func(t *testing.T, c *cluster, zooKeeper bool) {
 		t.Run("the client of clusters with a Kafka resource refuses it", c.strictClientRefuses)
 		kafkatest.Kafka3Contract(t, kafkatest.Kafka3{Describer: c, ZooKeeper: zooKeeper, Movable: kafkatest.Movable{

@@ -1,5 +1,3 @@
-//go:build kafka3
-
 package kafka3
 
 import (
@@ -20,6 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // bound is a timeout that catches a hanging step, and is long enough for a slow machine.
@@ -29,6 +28,7 @@ var topics = []string{"orders", "events"}
 
 // TestReplicasMoveUnderLoadOnKafka3WithKRaftOrZooKeeper uses the built command, and the engine of the topic controller.
 func TestReplicasMoveUnderLoadOnKafka3WithKRaftOrZooKeeper(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	options := kafka.Options{Brokers: 4, Racks: []string{"a", "b", "c", "c"}, Config: map[string]string{"min.insync.replicas": "2"}}
 	onBoth(t, options, func(t *testing.T, c *cluster, _ bool) {
 		c.fill(t, "orders", slices.Repeat([][]int32{{0, 1, 2}, {1, 3, 0}, {2, 0, 1}, {3, 1, 0}}, 2))

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -8,11 +6,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestClusterSurvivesAnOperatorUpgradeEvictionsAndRollingRestarts has the last release create a cluster, upgrades Sluice, and
 // then disrupts the brokers.
 func TestClusterSurvivesAnOperatorUpgradeEvictionsAndRollingRestarts(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Kubernetes)
 	useCluster(t)
 	installPrevious(t)
 	startKafka(t)

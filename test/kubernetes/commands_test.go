@@ -1,10 +1,7 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,13 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-var (
-	contextName = flag.String("context", "", "context of the test cluster in the kubeconfig; the current one is never assumed")
-	image       = flag.String("image", "", "repository that the images of Sluice are pushed to, and that the cluster pulls from")
-	built       = flag.String("built", "out/image", "the image that make image has built")
-	previous    = flag.String("previous", "out/previous", "the chart and the layer of the release to upgrade from")
-)
-
 // Namespaces that the tests create and delete, beside sluice.
 const (
 	namespace  = "sluice-test"
@@ -32,14 +22,13 @@ const (
 // useCluster makes the named context the only one that commands can reach, and refuses a cluster that is in use.
 func useCluster(t *testing.T) {
 	t.Helper()
-	if *contextName == "" || *image == "" {
-		t.Fatal("-context and -image are missing: run make test-kubernetes")
+	if os.Getenv(envContext) == "" || os.Getenv(envImage) == "" {
+		t.Fatalf("set both %s and %s, or neither to use the tests' own cluster", envContext, envImage)
 	}
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
-	t.Setenv("CONTEXT", *contextName)
 	t.Setenv("ONLY", kubeconfig)
 	run(t, `umask 077; kubectl config view --minify --flatten --context "$CONTEXT" > "$ONLY"`)
-	for name, value := range map[string]string{"KUBECONFIG": kubeconfig, "IMAGE": *image, "BUILT": *built, "PREVIOUS": *previous} {
+	for name, value := range map[string]string{"KUBECONFIG": kubeconfig, "BUILT": "out/image", "PREVIOUS": "out/previous"} {
 		t.Setenv(name, value)
 	}
 	const namespaces = "sluice " + namespace + " " + privileged

@@ -1,2 +1,2 @@
-// Package kubernetes tests the built image and the chart on a real Kubernetes: `make test-kubernetes`.
+// Package kubernetes tests the built image and the chart on a real Kubernetes.
 package kubernetes

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -7,11 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges has the last release open external listeners, which an upgrade
 // must keep. It then adds a listener and metrics, and changes the cluster while clients outside the pods' network use it.
 func TestExternalAccessKeepsWorkingThroughUpgradesAndListenerChanges(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Machines)
 	useCluster(t)
 	startCertManager(t)
 	installPrevious(t)

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const kafkaWithIssuer = `
@@ -44,6 +43,7 @@ spec:
 // TestExpiringIssuerCAFiresAnAlertUntilItIsRenewed lets the intermediate CA behind a cluster's issuer expire, and then renews
 // only that CA. Prometheus has the chart's rules with their real durations.
 func TestExpiringIssuerCAFiresAnAlertUntilItIsRenewed(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Machines)
 	const alert = `ALERTS{alertname="SluiceClusterCertificateExpiring", alertstate="firing", cluster="c"}`
 	useCluster(t)
 	startCertManager(t)

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -9,6 +7,7 @@ import (
 	"testing"
 
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const upgradeGuide = "docs/guides/upgrade-kafka.md"
@@ -16,13 +15,14 @@ const upgradeGuide = "docs/guides/upgrade-kafka.md"
 // TestKafkaUpgradeWorksAsDocumentedWhileAProducerWrites follows the guide while a producer writes, and asks Kafka for its
 // versions after each step.
 func TestKafkaUpgradeWorksAsDocumentedWhileAProducerWrites(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Kubernetes)
 	steps := []struct {
 		version, metadata string
 		restarts          bool
 	}{
 		{kafkaVersion, "4.3-IV0", false},
 		{testkafka.NextVersion, "4.3-IV0", true},
-		{testkafka.NextVersion, "4.4-IV2", false},
+		{testkafka.NextVersion, testkafka.MetadataVersion(testkafka.NextVersion), false},
 	}
 	scripts := scriptsOf(t, upgradeGuide)
 	if len(scripts) != len(steps) {

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -10,12 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords takes machines away from three brokers and three
 // controllers, while a Java producer writes from outside. Each scene begins and ends with a healthy cluster, and is followed by
 // reading back all that was acknowledged.
 func TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Machines, suite.StartsFirst)
 	addMachines(t)
 	useCluster(t)
 	startCertManager(t)

@@ -1,10 +1,7 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,9 +13,11 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-var strimzi = flag.String("strimzi", "", "clone of Strimzi's repository, to also try its metrics rules and its dashboard")
+// envStrimziClone names a clone of Strimzi's repository, to also try its metrics rules and its dashboard.
+const envStrimziClone = "STRIMZI"
 
 // startPrometheus returns a function that tells whether a query has a result.
 func startPrometheus(t *testing.T, job map[string]any, rules []byte) (hasSeries func(query string) bool) {
@@ -39,15 +38,16 @@ func startPrometheus(t *testing.T, job map[string]any, rules []byte) (hasSeries 
 
 // TestNewClusterServesMetricsAndANodePortWithoutAnOptIn needs no opt-in, either for the metrics or for its node port.
 func TestNewClusterServesMetricsAndANodePortWithoutAnOptIn(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Machines)
 	useCluster(t)
 	startCertManager(t)
 	run(t, `helm install sluice charts/sluice -n sluice --create-namespace --wait --set image.repository="$IMAGE"`)
 	queries := []string{"count(jvm_threads_current) == 4"}
-	if *strimzi == "" {
+	if os.Getenv(envStrimziClone) == "" {
 		t.Log("the rules are empty; to try Strimzi's with its dashboard, set STRIMZI to a clone of its repository")
 		run(t, "kubectl create configmap kafka-metrics --from-literal kafka-metrics-config.yml=")
 	} else {
-		t.Setenv("EXAMPLE", filepath.Join(*strimzi, "examples/metrics/kafka-metrics.yaml"))
+		t.Setenv("EXAMPLE", filepath.Join(os.Getenv(envStrimziClone), "examples/metrics/kafka-metrics.yaml"))
 		run(t, `sed -n '/^kind: ConfigMap/,$p' "$EXAMPLE" | kubectl apply -f -`)
 		queries = dashboardQueries(t)
 	}
@@ -88,7 +88,7 @@ func nodeTargets(t *testing.T) (targets []map[string]any) {
 // dashboardQueries leaves out the queries for the metrics of the kubelet.
 func dashboardQueries(t *testing.T) (queries []string) {
 	t.Helper()
-	dashboard, err := os.ReadFile(filepath.Join(*strimzi, "examples/metrics/grafana-dashboards/strimzi-kafka.json"))
+	dashboard, err := os.ReadFile(filepath.Join(os.Getenv(envStrimziClone), "examples/metrics/grafana-dashboards/strimzi-kafka.json"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,3 @@
-//go:build kubernetes
-
 package kubernetes
 
 import (
@@ -8,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 var fenced = regexp.MustCompile("(?ms)^```[a-z]+\n(.*?)\n```$")
@@ -28,6 +28,7 @@ func quickStart(t *testing.T) (install, mistake, refusal string) {
 }
 
 func TestQuickStartInstallsSluiceWhichThenRefusesAnInvalidResource(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Kubernetes)
 	install, mistake, refusal := quickStart(t)
 	for _, certificate := range []string{"self-signed", "cert-manager"} {
 		t.Run(certificate, func(t *testing.T) {

@@ -1,5 +1,5 @@
 // Command permissions fails if the chart grants its ServiceAccounts a verb that no test has used. Its
-// argument is the folder in which the tests have saved their calls (harness.EnvCalls).
+// argument is the folder in which the tests have saved their calls (suite.EnvCalls).
 package main
 
 import (

@@ -186,11 +186,11 @@ type pinnedHelm struct{}
 func (pinnedHelm) offers(name string) bool { return name == HelmCommand }
 
 func (pinnedHelm) path(ctx context.Context, _ string) (string, error) {
-	return makePath(ctx, "helm-location", io.Discard)
+	return MakePath(ctx, "helm-location", io.Discard)
 }
 
 func (pinnedHelm) fetch(ctx context.Context, out io.Writer, _ string) error {
-	_, err := makePath(ctx, "helm-path", out)
+	_, err := MakePath(ctx, "helm-path", out)
 	return err
 }
 
@@ -269,19 +269,4 @@ func lock(path string) (unlock func(), err error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return func() { _ = f.Close() }, nil
-}
-
-// makePath asks the Makefile, which alone knows how tools are pinned and cached, for the path of a tool.
-func makePath(ctx context.Context, target string, out io.Writer) (string, error) {
-	root, err := Root()
-	if err != nil {
-		return "", err
-	}
-	cmd := exec.CommandContext(ctx, "make", "--no-print-directory", "-s", "-C", root, target)
-	cmd.Stderr = out
-	raw, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("make %s: %w", target, err)
-	}
-	return strings.TrimSpace(string(raw)), nil
 }

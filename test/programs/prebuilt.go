@@ -115,7 +115,7 @@ func (e envtestRelease) fetch(ctx context.Context, out io.Writer, _ string) erro
 	if err != nil {
 		return err
 	}
-	tool, err := makePath(ctx, "setup-envtest-path", out)
+	tool, err := MakePath(ctx, "setup-envtest-path", out)
 	if err != nil {
 		return err
 	}

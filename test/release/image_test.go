@@ -27,6 +27,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/programs"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // A user ID as OpenShift assigns them.
@@ -42,8 +44,11 @@ drwxr-xr-x 0/0 etc/ssl/certs
 -rwxr-xr-x 0/0 sluice
 `
 
+// This test runs alone, because make push-image writes the image that the others read.
 func TestReleaseImageContainsAWorkingBinary(t *testing.T) {
-	crane := os.Getenv("SLUICE_CRANE")
+	suite.Declare(t, suite.Nightly, suite.Release, suite.Alone)
+	crane, err := programs.MakePath(t.Context(), "crane-path", os.Stderr)
+	must(t, err)
 	name := startRegistry(t, crane) + "/sluice"
 	image := name + ":" + version
 	run(t, "make", makeArgs(repository, "push-image", "IMAGE="+name)...)

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // hostile creates the file "injected" if a shell evaluates it, with or without quotes.
@@ -31,6 +33,7 @@ spec:
 }
 
 func TestGitHubActionInstallsSluiceAndValidatesManifests(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	checksums := read(t, out, "release/checksums.txt")
 	pin := fmt.Sprintf("%x", sha256.Sum256([]byte(checksums)))
 	forged := forgedArchive(t)
@@ -94,6 +97,7 @@ func TestGitHubActionInstallsSluiceAndValidatesManifests(t *testing.T) {
 }
 
 func TestPreCommitHookEnforcesAPinnedChecksumAndWorksOfflineOnceCached(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	var hooks []struct {
 		Entry string
 		Args  []string

@@ -1,8 +1,8 @@
-// Package release tests what `make release` builds. Run it with `make test-release`.
+// Package release tests what `make release` builds.
 package release
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/programs"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const (
@@ -34,17 +36,13 @@ func TestMain(m *testing.M) {
 }
 
 func buildRelease() (err error) {
-	if os.Getenv("SLUICE_CRANE") == "" {
-		return errors.New("SLUICE_CRANE is not set: run these tests with make test-release")
-	}
 	if repository, err = harness.Root(); err != nil {
 		return err
 	}
 	out = filepath.Join(repository, "out", "test-release")
-	if log, err := exec.Command("make", makeArgs(repository, "release")...).CombinedOutput(); err != nil {
-		return fmt.Errorf("building the release: %w\n%s", err, log)
-	}
-	return nil
+	return suite.Prepare(func([]suite.Test) error {
+		return programs.Make(context.Background(), os.Stderr, makeArgs(repository, "release", "crane-path")...)
+	})
 }
 
 // makeArgs leaves out the archives that this machine cannot run.
@@ -54,6 +52,7 @@ func makeArgs(dir string, args ...string) []string {
 
 // The builds share only Go's cache of compiled packages.
 func TestTwoReleaseBuildsOfTheSameSourceAreIdentical(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	clone := t.TempDir()
 	// Uncommitted changes are copied, too. All files get new times and modes.
 	shell(t, repository, `umask 077 && git clone -q --no-checkout . "$1" && git -C "$1" reset -q &&
@@ -69,11 +68,13 @@ func TestTwoReleaseBuildsOfTheSameSourceAreIdentical(t *testing.T) {
 }
 
 func TestChecksumsMatchTheReleaseFiles(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	wantContains(t, shell(t, filepath.Join(out, "release"), "LC_ALL=C sha256sum --check --strict checksums.txt"),
 		archive+": OK", strings.TrimSuffix(archive, ".tar.gz")+".cdx.json: OK", "sluice-"+version+".tgz: OK")
 }
 
 func TestChartUsesTheImageOfTheRelease(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	helm, err := harness.Program(t.Context(), os.Stderr, harness.HelmCommand)
 	must(t, err)
 	wantContains(t, run(t, helm, "template", "sluice", filepath.Join(out, "release", "sluice-"+version+".tgz")),
@@ -81,6 +82,7 @@ func TestChartUsesTheImageOfTheRelease(t *testing.T) {
 }
 
 func TestReleaseArchiveWorksAsAKubectlPlugin(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	kubectl, err := harness.Program(t.Context(), os.Stderr, harness.Kubectl)
 	must(t, err)
 	dir := t.TempDir()

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // files are contents by path. In a change, an empty content removes the file or folder.
@@ -46,6 +47,7 @@ var sources = files{
 }
 
 func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustomizeOutput(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	useRenderers(t)
 	const shorter = "{op: replace, path: /spec/config/retention.ms, value: 7000}"
 	noSources := files{"overlays": "", "chart": ""}
@@ -133,6 +135,7 @@ func TestDocumentedGitHubWorkflowReportsRiskyTopicChangesInRenderedHelmAndKustom
 }
 
 func TestDocumentedGitHubWorkflowForPlainManifestsReportsOnlyTheChangesOfThePullRequest(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	origin := pullRequest(t, files{"topics/orders.yaml": namedTopic("orders"), "topics/ledger.yaml": namedTopic("ledger")},
 		files{"topics/ledger.yaml": "", "topics/deploy.sh": "true"}, files{"topics/carts.yaml": namedTopic("carts")})
 	// The job runs again after the target branch has gained another topic.
@@ -148,6 +151,7 @@ func TestDocumentedGitHubWorkflowForPlainManifestsReportsOnlyTheChangesOfThePull
 }
 
 func TestGitHubJobSummaryListsMoreThanTenFindingsAndStaysUnderOneMiB(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	for _, topics := range []int{11, 8000} {
 		var manifests strings.Builder
 		for i := range topics {
@@ -173,6 +177,7 @@ func TestGitHubJobSummaryListsMoreThanTenFindingsAndStaysUnderOneMiB(t *testing.
 }
 
 func TestTextFromAPullRequestIsEscapedInTheOutput(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Release)
 	const name = "<b>&amp; @team [a](b) `c`,line=9 title=x::%0A%3A"
 	const inHTML = "&lt;b&gt;&amp;amp; @team [a](b) `c`,line=9 title=x::%0A%3A"
 	manifest := topic(3) + fmt.Sprintf("  config: {retention.ms: %q}\n", "</code>\n\n# heading\n::error::forged ##[error]")

@@ -1,5 +1,3 @@
-//go:build traffic
-
 // Package traffic_test compares what Sluice measures and balances with the counters of real brokers.
 package traffic_test
 
@@ -22,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // measuredTopics have three partitions, with 1, 2 and 3 parts of the traffic, on all three brokers.
@@ -56,6 +55,7 @@ func (a accuracy) check(err error) {
 }
 
 func TestEstimatesOfTrafficMatchTheBrokersCounters(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	kafkatest.Require(t)
 	a := accuracy{T: t}
 	config, err := kafka.TieredStorage(t.Context(), kafka.DefaultVersion, t.TempDir(), t.Output())

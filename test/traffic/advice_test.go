@@ -1,5 +1,3 @@
-//go:build traffic
-
 package traffic_test
 
 import (
@@ -23,6 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/top"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // onCall pastes what `sluice top` prints into a shell that has sluice and Kafka's tools.
@@ -34,6 +33,7 @@ type onCall struct {
 // TestSluiceTopGivesAdviceThatWorksOnRealBrokers stages the verdicts, follows their advice, and sees what
 // changes.
 func TestSluiceTopGivesAdviceThatWorksOnRealBrokers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	c := onCall{incident: connectIncidents(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}, Config: map[string]string{
 		"replica.selector.class":           "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 		"group.initial.rebalance.delay.ms": "0", "auto.leader.rebalance.enable": "false", "offsets.topic.num.partitions": "3",

@@ -1,5 +1,3 @@
-//go:build traffic
-
 package traffic_test
 
 import (
@@ -22,9 +20,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestRebalanceByTrafficSpreadsTheLoadOfABrokerThatHasAllTraffic(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	for name, factor := range map[string]int{"by other leaders": 3, "by copies": 1} {
 		t.Run(name, func(t *testing.T) {
 			s := startShell(t, kafka.DefaultVersion)
@@ -57,6 +57,7 @@ func TestRebalanceByTrafficSpreadsTheLoadOfABrokerThatHasAllTraffic(t *testing.T
 }
 
 func TestDemotedBrokerLeadsNoPartitionsAfterARestartUntilItIsPromoted(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	for _, version := range []string{kafka.DefaultVersion, kafka.KRaft3, kafka.ZooKeeper3} {
 		t.Run(version, func(t *testing.T) {
 			s := startShell(t, version)

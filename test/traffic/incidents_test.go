@@ -1,5 +1,3 @@
-//go:build traffic
-
 package traffic_test
 
 import (
@@ -22,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // incident is a scene on three brokers in the racks a, b and c. Each leads a partition of the topic orders, with 100 kB/s.
@@ -116,6 +115,7 @@ func (i incident) throttle(topic string, leader int32) {
 }
 
 func TestTopMatchesBrokerMetricsWhenSluiceTopIsRunDuringIncidents(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	i := startIncidents(t)
 	for _, scene := range []struct {
 		name  string

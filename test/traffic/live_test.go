@@ -1,5 +1,3 @@
-//go:build traffic
-
 package traffic_test
 
 import (
@@ -18,6 +16,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 var renderWith = flag.String("render-with", "", "render the picture of the live view with this binary of freeze; `make pictures` sets it")
@@ -60,6 +59,7 @@ func (t terminal) shows(pattern string) {
 var colors = regexp.MustCompile(`\x1b\[(\d+;)*3[0-8][;m]`)
 
 func TestLiveViewOfSluiceTopShowsTrafficAndRespondsToTheKeyboard(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	i := startIncidents(t)
 	i.topic("archive", 300, 1)
 	i.replay("backfill", "archive", 2000)

@@ -1,5 +1,3 @@
-//go:build traffic
-
 package traffic_test
 
 import (
@@ -15,10 +13,12 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestTopCommandShowsTheTrafficOfRealBrokers runs the program that make has built.
 func TestTopCommandShowsTheTrafficOfRealBrokers(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Traffic)
 	cluster := kafkatest.Start(t, kafka.Options{
 		Users: map[string]string{"sluice": "secret"}, Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},
 	})

@@ -1,7 +1,6 @@
 package reconcile_test
 
 import (
-	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -17,21 +16,20 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 const stormDefaultSeeds = 250
-
-var stormSeeds = flag.Uint64("storm-seeds", stormDefaultSeeds, "how many runs TestStorm makes")
 
 // TestStorm checks that the reconciler keeps its invariants during random sequences of events. Users apply, replace, restore,
 // pause and delete resources, while others change, delete and create their topics. Writes to the API server fail, Kafka loses
 // answers and lags, the operator restarts, and the Kafka may be a service with its own quirks. storm_oracle_test.go has the
 // invariants.
 //
-// A failure prints what happened. -run 'TestStorm/^17$' repeats one seed, if -storm-seeds is above it.
+// A failure prints what happened. -run 'TestStorm/^17$' repeats one seed, if ROUNDS is above it.
 func TestStorm(t *testing.T) {
 	t.Parallel()
-	runs := *stormSeeds
+	runs := suite.Rounds(t, stormDefaultSeeds, 2000)
 	if testing.Short() {
 		runs = 15
 	}

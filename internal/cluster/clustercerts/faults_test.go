@@ -3,7 +3,6 @@ package clustercerts_test
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // damages lists the ways in which a Secret can be damaged.
@@ -92,22 +92,13 @@ func TestCertificatesRecoverAfterAnySingleObjectIsLostOrDamaged(t *testing.T) {
 	}
 }
 
-// rounds returns the number of repetitions for tests with random times and faults.
-func rounds() uint64 {
-	n, err := strconv.ParseUint(os.Getenv("ROUNDS"), 10, 32)
-	if err != nil {
-		return 1
-	}
-	return n
-}
-
 // This is like the previous test, but each fault strikes at a random time during the replacement of the CA.
 func TestCertificatesRecoverFromEveryFaultDuringACAReplacement(t *testing.T) {
 	t.Parallel()
 	for i, name := range slices.Sorted(maps.Keys(faults())) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for round := range rounds() {
+			for round := range suite.Rounds(t, 1, 5) {
 				w := newWorld(t, round*1000+uint64(i))
 				w.pass(7 * time.Minute)
 				w.replaceKey("shop-cluster-ca")
@@ -125,7 +116,7 @@ func TestCertificatesRecoverFromRandomSequencesOfFaults(t *testing.T) {
 	t.Parallel()
 	all := faults()
 	names := slices.Sorted(maps.Keys(all))
-	for seed := range 3 * rounds() {
+	for seed := range suite.Rounds(t, 3, 15) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, seed)

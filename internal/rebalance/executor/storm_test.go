@@ -3,7 +3,6 @@ package executor_test
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -17,9 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
-
-var stormSeeds = flag.Uint64("storm-seeds", 60, "how many runs TestStorm makes")
 
 // Operations as they are really planned, on brokers with several disks, in bad weather: disks fill up,
 // brokers die, fall behind with their metadata or stop fetching, operators cordon more of them, Kafka refuses
@@ -30,7 +28,7 @@ var stormSeeds = flag.Uint64("storm-seeds", 60, "how many runs TestStorm makes")
 // what it waits for, it ends when the weather clears, and only the throttles of others are left.
 func TestStorm(t *testing.T) {
 	t.Parallel()
-	runs := *stormSeeds
+	runs := suite.Rounds(t, 60, 2000)
 	if testing.Short() {
 		runs = 15
 	}

@@ -1,7 +1,6 @@
 package goal_test
 
 import (
-	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -15,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func promote(brokers ...int32) placement.Operation {
@@ -220,11 +220,9 @@ func (c *randomPromotion) mayBeBlocked() bool {
 	})
 }
 
-var promotionSeeds = flag.Uint64("promotion-seeds", 500, "how many random clusters are promoted")
-
 // If the goal asked for more than a plan gives, the operator would repeat the promotion forever.
 func TestUndoingADemotionInRandomClustersSucceedsOrExplainsWhyNot(t *testing.T) {
-	for seed := range *promotionSeeds {
+	for seed := range suite.Rounds(t, 500, 5000) {
 		for _, withTraffic := range []bool{false, true} {
 			c := newRandomPromotion(t, rand.New(rand.NewPCG(seed, 1)))
 			if !withTraffic {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 // TestMain lets the test binary act as the fake Kafka process, as the command's binary does.
@@ -25,6 +26,7 @@ func missing(out string, names ...string) []string {
 }
 
 func TestBenchmarkWith100TopicsPrintsAllLatencyMemoryAndCallCountResults(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	opts := options{sizes: []int{100}, batch: 100, changes: 3, rounds: 1, memoryWait: time.Second}
 	var out strings.Builder
 	if err := run(t.Context(), opts, &out); err != nil {
@@ -46,6 +48,7 @@ func TestBenchmarkWith100TopicsPrintsAllLatencyMemoryAndCallCountResults(t *test
 }
 
 func TestBenchmarkReportComputesRatiosLatencyAndMemoryPerTopicFromTheMeasurements(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	of := func(topics int, rss int64) size {
 		l := []lives{{create: 6 * time.Second, change: 4 * time.Second, remove: 3 * time.Second}}
 		half := []lives{{create: 4 * time.Second, change: 4 * time.Second, remove: 2 * time.Second}}
@@ -73,6 +76,7 @@ func TestBenchmarkReportComputesRatiosLatencyAndMemoryPerTopicFromTheMeasurement
 }
 
 func TestTopicCountsAreReadFromAFlagOrTheEnvironmentAndInvalidFlagsAreRejected(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	for name, test := range map[string]struct {
 		args    []string
 		env     string
@@ -105,6 +109,7 @@ func TestTopicCountsAreReadFromAFlagOrTheEnvironmentAndInvalidFlagsAreRejected(t
 }
 
 func TestQuantileReturnsTheDurationAtTheGivenRank(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	var all []time.Duration
 	for n := range 200 {
 		all = append(all, time.Duration(200-n))
@@ -120,6 +125,7 @@ func TestQuantileReturnsTheDurationAtTheGivenRank(t *testing.T) {
 }
 
 func TestItemsFromAChannelAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	in := make(chan int, 2*batchSize)
 	for n := range batchSize + 5 {
 		in <- n
@@ -135,6 +141,7 @@ func TestItemsFromAChannelAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
 }
 
 func TestBenchmarkCountsReadyAndDeletedKafkaTopicsInAListResponse(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	of := func(name string, generation, observed int64) apiv1.KafkaTopic {
 		kt := apiv1.KafkaTopic{}
 		kt.Name, kt.Generation, kt.Status.ObservedGeneration = name, generation, observed

@@ -3,9 +3,12 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
 func TestBenchmarkFailsIfMemoryOrCPUTimeExceedsItsLimitAt100000Topics(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Harness)
 	of := func(topics int, mib int64, growth float64) size {
 		return size{topics: topics, rss: mib << 20, resyncGrowth: growth}
 	}

@@ -1,10 +1,9 @@
 // Command fetch downloads the jars of Kafka into the cache before the tests need them, and
-// archives their classes. Its arguments are versions; the default is the latest one.
+// archives their classes. Its arguments are versions; the default is kafka.DefaultVersion.
 package main
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"os"
 	"os/signal"
@@ -14,12 +13,7 @@ import (
 )
 
 func main() {
-	ifAvailable := flag.Bool("if-available", false, "do nothing without Java or Maven, and leave it to the tests to report that")
-	flag.Parse()
-	if *ifAvailable && kafka.Available() != nil {
-		return
-	}
-	if err := run(flag.Args()); err != nil {
+	if err := run(os.Args[1:]); err != nil {
 		_, _ = fmt.Fprintln(os.Stderr, "kafka:", err)
 		os.Exit(1)
 	}

@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"github.com/sluice-kafka/sluice/test/kafka"
+	testsuite "github.com/sluice-kafka/sluice/test/suite"
 )
 
 // Require skips a test that needs real brokers if Java or Maven is missing, and prints a notice regardless of the verbosity. With
 // CI=true, it fails the test instead, because a skip would hide a gap.
 func Require(tb testing.TB) {
 	tb.Helper()
+	testsuite.RequireDeclaration(tb)
 	err := kafka.Available()
 	if err == nil {
 		return

@@ -7,12 +7,10 @@ import (
 	"testing"
 
 	"github.com/sluice-kafka/sluice/test/sequences/releases"
+	"github.com/sluice-kafka/sluice/test/suite"
 )
 
-var (
-	count     = flag.Uint64("releases", 500, "number of releases that the search applies")
-	firstSeed = flag.Uint64("first-seed", 0, "seed of the first release")
-)
+var firstSeed = flag.Uint64("first-seed", 0, "seed of the first release")
 
 // mayRefuse lists the guards that may refuse a step of a valid release. docs/reference/releases.md gives their reasons.
 func mayRefuse(rule string, runBySluice bool) bool {
@@ -26,8 +24,9 @@ func mayRefuse(rule string, runBySluice bool) bool {
 }
 
 func TestOnlyGuardsRefuseAValidReleaseOrItsUndoInAnyOrder(t *testing.T) {
+	count := suite.Rounds(t, 500, 10_000)
 	releasesThat, reported, orders := map[string]int{}, map[string]bool{}, 0
-	for seed := *firstSeed; seed < *firstSeed+*count; seed++ {
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		outcome, err := releases.Play(t.Context(), seed)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
@@ -52,11 +51,11 @@ func TestOnlyGuardsRefuseAValidReleaseOrItsUndoInAnyOrder(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d releases in %d orders", *count, orders)
+	t.Logf("%d releases in %d orders", count, orders)
 	for _, trait := range slices.Sorted(maps.Keys(releasesThat)) {
-		t.Logf("%5.1f%% %s", 100*float64(releasesThat[trait])/float64(*count), trait)
+		t.Logf("%5.1f%% %s", 100*float64(releasesThat[trait])/float64(count), trait)
 	}
-	if *count >= 100 && min(releasesThat["meet a guard"], releasesThat["have more than two resources"]) == 0 {
+	if count >= 100 && min(releasesThat["meet a guard"], releasesThat["have more than two resources"]) == 0 {
 		t.Error("the search does not reach guards and releases with several resources")
 	}
 }
