@@ -16,6 +16,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
+var noKafka = "no Kafka from " + configdef.Versions()[0] + " to " + configdef.Latest()
+
+func onlyKafkaSince(version string) string {
+	first, _, _ := configdef.ReleaseOf(version)
+	all := configdef.Versions()
+	return "only Kafka " + strings.Join(all[slices.Index(all, first.Kafka):], ", ") + " has"
+}
+
+func newestMetadataVersion() string {
+	release, _, _ := configdef.ReleaseOf(configdef.Latest())
+	return release.MetadataVersions[len(release.MetadataVersions)-1]
+}
+
 func TestInvalidAndUnknownTopicConfigsAreReported(t *testing.T) {
 	t.Parallel()
 	value := func(key string) []string { return []string{"refuse topic-option-value spec.config[" + key + "]"} }
@@ -47,18 +60,18 @@ func TestInvalidAndUnknownTopicConfigsAreReported(t *testing.T) {
 		"the topic's own version counts first":     {topic: topic(option("segment.bytes", "1000")), version: "4.0.0", assumed: "4.3.2"},
 		"of a version that nobody knows, the type": {topic: topic(option("retention.ms", `"7d"`)), version: "3.9.1", want: value("retention.ms")},
 		"but not the range":                        {topic: topic(option("segment.bytes", "0"), option("cleanup.policy", `"other"`)), version: "5.0.0"},
-		"no such option in any version":            {topic: topic(option("retention.hours", "7")), want: unknown("retention.hours"), text: "no Kafka from 4.0.2 to 4.4.0 has a topic config with this name"},
+		"no such option in any version":            {topic: topic(option("retention.hours", "7")), want: unknown("retention.hours"), text: noKafka + " has a topic config with this name"},
 		"a typo in a name":                         {topic: topic(option("retention.m", "7")), want: unknown("retention.m"), text: "write retention.ms if that was meant"},
 		"a name in another case":                   {topic: topic(option("Retention.MS", "7")), want: unknown("Retention.MS"), text: "write retention.ms"},
 		"blanks around a name stay":                {topic: topic(option(" retention.ms", "7")), want: unknown(" retention.ms"), text: "write retention.ms"},
 		"a broker's name":                          {topic: topic(option("log.retention.ms", "7")), want: unknown("log.retention.ms"), text: "write retention.ms"},
 		"a broker's name of the cleaner":           {topic: topic(option("log.cleaner.delete.retention.ms", "7")), want: unknown("log.cleaner.delete.retention.ms"), text: "write delete.retention.ms"},
-		"an option of another version":             {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.2", want: unknown("remote.copy.lag.ms"), text: "only Kafka 4.4.0 has"},
+		"an option of another version":             {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.2", want: unknown("remote.copy.lag.ms"), text: onlyKafkaSince("4.4.0")},
 		"an option of some version":                {topic: topic(option("remote.copy.lag.ms", "7"))},
 		"a later patch may have it":                {topic: topic(option("remote.copy.lag.ms", "7")), version: "4.3.3"},
 		"what an unknown version has nobody knows": {topic: topic(option("retention.hours", "7")), version: "5.0.0"},
 		"an old manifest may be for an older one":  {topic: topic(option("message.format.version", `"3.0"`), func(t *apiv1.KafkaTopic) { t.APIVersion = "kafka.strimzi.io/v1beta2" })},
-		"but a typo is likely":                     {topic: topic(option("cleanup_policy", `"compact"`)), version: "5.0.0", want: unknown("cleanup_policy"), text: "no Kafka from 4.0.2 to 4.4.0 has a topic config with this name: write cleanup.policy"},
+		"but a typo is likely":                     {topic: topic(option("cleanup_policy", `"compact"`)), version: "5.0.0", want: unknown("cleanup_policy"), text: noKafka + " has a topic config with this name: write cleanup.policy"},
 		"Kafka rejects a typo":                     {topic: topic(option("cleanup_policy", `"compact"`)), version: "4.3.2", want: rejected("cleanup_policy"), text: "Kafka 4.3.2 has no topic config with this name: write cleanup.policy if that was meant, or remove it"},
 		"a Kafka of somebody else may have others": {topic: topic(option("confluent.tier.enable", "true")), version: "4.3.2", want: unknown("confluent.tier.enable"), text: "remove it, or correct its name"},
 		"in an assumed version, too":               {topic: topic(option("cleanup_policy", `"compact"`)), assumed: "4.3.2", want: rejected("cleanup_policy")},
@@ -150,7 +163,7 @@ func TestInvalidAndUnknownBrokerConfigsAreReported(t *testing.T) {
 		"a topic's name":                                {kafka: kafka(brokerOption("retention.ms", "3")), want: unknown("retention.ms"), text: "write log.retention.ms"},
 		"a topic's name that differs in more":           {kafka: kafka(brokerOption("segment.ms", "3")), want: unknown("segment.ms"), text: "write log.roll.ms"},
 		"nothing like any option":                       {kafka: kafka(kafkaVersion("4.3.2"), brokerOption("no.such.option", "3")), want: unknown("no.such.option"), text: "Kafka 4.3.2 has no broker config with this name: remove it, or correct its name"},
-		"an option that came later":                     {kafka: kafka(kafkaVersion("4.0.0"), brokerOption("max.decompressed.message.bytes", "1000")), want: unknown("max.decompressed.message.bytes"), text: "only Kafka 4.2.2, 4.3.2, 4.4.0 has"},
+		"an option that came later":                     {kafka: kafka(kafkaVersion("4.0.0"), brokerOption("max.decompressed.message.bytes", "1000")), want: unknown("max.decompressed.message.bytes"), text: onlyKafkaSince("4.2.2")},
 		"an exception that Kafka does not know":         {kafka: kafka(brokerOption("zookeeper.connection.timeout.ms", "6000")), want: unknown("zookeeper.connection.timeout.ms")},
 		"config providers are open":                     {kafka: kafka(brokerOption("config.providers", `"env"`), brokerOption("config.providers.env.class", `"org.apache.kafka.common.config.provider.EnvVarConfigProvider"`))},
 		"tiered storage is open":                        {kafka: kafka(brokerOption("rsm.config.chunk.size", "1"), brokerOption("rlmm.config.x", "1"))},
@@ -242,12 +255,12 @@ func TestUnsupportedKafkaAndMetadataVersionsAreReported(t *testing.T) {
 		"an older metadata version":               {kafka: kafka(kafkaVersion("4.3.2"), metadataVersion("3.9-IV0"))},
 		"above the version":                       {kafka: kafka(kafkaVersion("4.2.1"), metadataVersion("4.3-IV0")), want: []string{"refuse " + metadataAt}, text: "4.2-IV1 at most"},
 		"above it within its minor version":       {kafka: kafka(kafkaVersion("4.3.2"), metadataVersion("4.3-IV1")), want: []string{"refuse " + metadataAt}},
-		"above the newest, which is ours":         {kafka: kafka(metadataVersion("4.5-IV0"), runBySluice), want: []string{"refuse " + metadataAt}},
-		"above the newest, elsewhere":             {kafka: kafka(metadataVersion("4.5-IV0"))},
+		"above the newest, which is ours":         {kafka: kafka(metadataVersion("4.99-IV0"), runBySluice), want: []string{"refuse " + metadataAt}},
+		"above the newest, elsewhere":             {kafka: kafka(metadataVersion("4.99-IV0"))},
 		"older than the version can read":         {kafka: kafka(kafkaVersion("4.3.2"), metadataVersion("3.2-IV0")), want: []string{"refuse " + metadataAt}, text: "from 3.3-IV3 to 4.3-IV0"},
 		"one that never was":                      {kafka: kafka(kafkaVersion("4.3.2"), metadataVersion("4.2-IV7")), want: []string{"refuse " + metadataAt}},
 		"of the wrong form":                       {kafka: kafka(kafkaVersion("4.3.2"), metadataVersion("4.3.2")), want: []string{"refuse " + metadataAt}, text: "as in 4.3-IV0"},
-		"of the wrong form, without a version":    {kafka: kafka(metadataVersion("latest")), want: []string{"refuse " + metadataAt}, text: "as in 4.4-IV2"},
+		"of the wrong form, without a version":    {kafka: kafka(metadataVersion("latest")), want: []string{"refuse " + metadataAt}, text: "as in " + newestMetadataVersion()},
 		"above a version that nobody knows":       {kafka: kafka(kafkaVersion("3.8.1"), metadataVersion("3.9-IV0")), want: []string{"refuse " + metadataAt, "warn " + versionAt}, text: "use 3.8 or an older one"},
 		"not above a version that nobody knows":   {kafka: kafka(kafkaVersion("5.0.0"), metadataVersion("5.0-IV3"))},
 		"a version that is none":                  {kafka: kafka(kafkaVersion("newest"), metadataVersion("5.0-IV3")), want: []string{"warn " + versionAt}},

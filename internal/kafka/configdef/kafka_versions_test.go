@@ -1,6 +1,13 @@
 package configdef
 
-import "testing"
+import (
+	"slices"
+	"testing"
+
+	"golang.org/x/mod/semver"
+
+	testkafka "github.com/sluice-kafka/sluice/test/kafka"
+)
 
 func TestKafkaVersionMapsToTheKnownReleaseWithTheSameMinorVersion(t *testing.T) {
 	t.Parallel()
@@ -99,5 +106,25 @@ func TestMetadataVersionsMapToFeatureLevels(t *testing.T) {
 		if name, ok := MetadataVersionAt(level); ok {
 			t.Errorf("level %d is called %s", level, name)
 		}
+	}
+}
+
+func TestVersionsAscendToTheLatest(t *testing.T) {
+	t.Parallel()
+	compare := func(a, b string) int { return semver.Compare("v"+a, "v"+b) }
+	if all := Versions(); !slices.IsSortedFunc(all, compare) || Latest() != slices.MaxFunc(all, compare) {
+		t.Errorf("versions %v, latest %s", all, Latest())
+	}
+}
+
+// A Kafka resource without a version gets Latest. make test-all runs clusters of each version that the tests can start.
+func TestDefaultVersionIsStartedOnRealBrokers(t *testing.T) {
+	t.Parallel()
+	if !slices.Contains(testkafka.Versions(), Latest()) {
+		t.Fatalf("no test starts Kafka %s: add it to releases in test/kafka/version.go", Latest())
+	}
+	release, _, _ := ReleaseOf(Latest())
+	if got, want := testkafka.MetadataVersion(Latest()), release.MetadataVersions[len(release.MetadataVersions)-1]; got != want {
+		t.Errorf("the tests start Kafka %s at the metadata version %s, but a new cluster gets %s", Latest(), got, want)
 	}
 }

@@ -2,7 +2,6 @@ package configdef
 
 import (
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -18,7 +17,7 @@ func TestEachKafkaVersionHasTheExpectedNumberOfConfigs(t *testing.T) {
 		"4.4.0": {38, 382, 37, 70, 3, 27},
 	}
 	if got := Versions(); len(got) != len(want) {
-		t.Errorf("versions %v", got)
+		t.Errorf("this test needs a row for each of %v", got)
 	}
 	for version, w := range want {
 		release, exact, ok := ReleaseOf(version)
@@ -63,7 +62,7 @@ func TestConfigIsFoundOnlyInTheKafkaVersionsThatHaveIt(t *testing.T) {
 		"any patch of a minor version will do":       {version: "4.3.0", option: "cordoned.log.dirs", broker: true, want: true},
 		"a minor version alone is none":              {version: "4.3", option: "retention.ms"},
 		"a version before the first":                 {version: "3.9.1", option: "retention.ms"},
-		"a version after the last":                   {version: "4.5.0", option: "retention.ms"},
+		"a version after the last":                   {version: "4.99.0", option: "retention.ms"},
 		"no version":                                 {option: "retention.ms"},
 		"4.30 is not 4.3":                            {version: "4.30.0", option: "retention.ms"},
 		"names are case-sensitive":                   {version: "4.3.2", option: "Retention.ms"},
@@ -144,9 +143,6 @@ func TestBrokerConfigNamesAreReturnedAsASortedCopyWithoutDuplicates(t *testing.T
 	names[0] = "changed"
 	if BrokerConfigNames()[0] == "changed" {
 		t.Error("a caller can change the table")
-	}
-	if strings.Join(Versions(), " ") != "4.0.2 4.1.2 4.2.2 4.3.2 4.4.0" || Latest() != "4.4.0" {
-		t.Errorf("versions %v, latest %s", Versions(), Latest())
 	}
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
+var newestStrimzi = "Strimzi " + loadCRDTable().strimziReleases["v1"]
+
 func parse(t testing.TB, text string) *unstructured.Unstructured {
 	t.Helper()
 	if text == "" {
@@ -109,7 +111,7 @@ func TestUnknownFieldMessagesSuggestTheIntendedField(t *testing.T) {
 		},
 		"too many levels have it": {
 			object: `{apiVersion: kafka.strimzi.io/v1beta2, kind: Kafka, spec: {logging: {}}}`,
-			want:   []string{`warn spec.logging: unknown field "logging": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+			want:   []string{`warn spec.logging: unknown field "logging": ` + newestStrimzi + ` and older ignore it: correct its name or indentation, or remove it`},
 		},
 		"a related name": {
 			object: `{kind: KafkaTopic, spec: {numPartitions: 12, replicationFactor: 3}}`,
@@ -124,11 +126,11 @@ func TestUnknownFieldMessagesSuggestTheIntendedField(t *testing.T) {
 		},
 		"a small part of a name": {
 			object: `{kind: Kafka, spec: {kafka: {listeners: [{reusePortWhenIdle: true}]}}}`,
-			want:   []string{`warn spec.kafka.listeners[0].reusePortWhenIdle: unknown field "reusePortWhenIdle": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+			want:   []string{`warn spec.kafka.listeners[0].reusePortWhenIdle: unknown field "reusePortWhenIdle": ` + newestStrimzi + ` and older ignore it: correct its name or indentation, or remove it`},
 		},
 		"a list that is not given": {
 			object: `{kind: KafkaNodePool, spec: {template: {pod: {name: a}}}}`,
-			want:   []string{`warn spec.template.pod.name: unknown field "name": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+			want:   []string{`warn spec.template.pod.name: unknown field "name": ` + newestStrimzi + ` and older ignore it: correct its name or indentation, or remove it`},
 		},
 		"one level too low, and set above": {
 			object: `{kind: Kafka, spec: {kafka: {listeners: [{configuration: {allocateLoadBalancerNodePorts: false, brokers: [{allocateLoadBalancerNodePorts: false}]}}]}}}`,
@@ -145,7 +147,7 @@ func TestUnknownFieldMessagesSuggestTheIntendedField(t *testing.T) {
 		},
 		"no field is similar": {
 			object: `{kind: KafkaTopic, spec: {team: shop}}`,
-			want:   []string{`warn spec.team: unknown field "team": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+			want:   []string{`warn spec.team: unknown field "team": ` + newestStrimzi + ` and older ignore it: correct its name or indentation, or remove it`},
 		},
 		"a removed field": {
 			object: `{kind: Kafka, spec: {zookeeper: {}, kafka: {replicas: 3}}}`,

@@ -66,20 +66,20 @@ var violationCases = map[string]struct{ object, want, sluice string }{
 	"too many replicas":   {`{kind: KafkaTopic, spec: {replicas: 32768}}`, "spec.replicas: must be 1 to 32767", warns},
 	"an unknown authentication": {
 		listener(`type: internal, tls: true, authentication: {type: scram-sha-256}`),
-		`spec.kafka.listeners[0].authentication.type: Strimzi 1.2.0 allows only tls, scram-sha-512 or custom: did you mean "scram-sha-512"?`, warns,
+		`spec.kafka.listeners[0].authentication.type: ` + newestStrimzi + ` allows only tls, scram-sha-512 or custom: did you mean "scram-sha-512"?`, warns,
 	},
 	"a value that was removed": {
 		listener(`type: internal, tls: true, authentication: {type: oauth}`),
-		"spec.kafka.listeners[0].authentication.type: Strimzi 1.2.0 allows only tls, scram-sha-512 or custom", warns,
+		"spec.kafka.listeners[0].authentication.type: " + newestStrimzi + " allows only tls, scram-sha-512 or custom", warns,
 	},
 	"that value in v1beta2": {inV1beta2(listener(`type: internal, tls: true, authentication: {type: oauth}`)), "", accepts},
 	"a mode of Sluice": {
 		kafka(``, `cruiseControl: {autoRebalance: [{mode: imbalance}]}`),
-		"spec.cruiseControl.autoRebalance[0].mode: Strimzi 1.2.0 allows only add-brokers or remove-brokers", accepts,
+		"spec.cruiseControl.autoRebalance[0].mode: " + newestStrimzi + " allows only add-brokers or remove-brokers", accepts,
 	},
 	"a medium of Kubernetes": {
 		pool(`template: {pod: {volumes: [{name: a, emptyDir: {medium: ""}}]}}`),
-		"spec.template.pod.volumes[0].emptyDir.medium: Strimzi 1.2.0 allows only Memory", accepts,
+		"spec.template.pod.volumes[0].emptyDir.medium: " + newestStrimzi + " allows only Memory", accepts,
 	},
 
 	"an empty variable":           {variable(`value: ""`), "", accepts},
