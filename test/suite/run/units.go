@@ -31,7 +31,7 @@ type batch struct {
 
 func (o options) detectsRaces(t suite.Test) bool {
 	if o.level() == suite.Nightly {
-		// Of the packages below test, only this one runs the product's controllers concurrently.
+		// The simulated API server of test/sequences has a test of concurrent patches.
 		return t.Level == suite.Quick || t.Package == "test/sequences"
 	}
 	return o.race && !slices.Contains(simulations, t.Package)
