@@ -40,12 +40,13 @@ jobs:
           - SUBJECT=kafka,tls
           - SUBJECT=kubernetes
           - SUBJECT=machines
-          - SUBJECT=protection,topics
+          - SUBJECT=protection
           - SUBJECT=rebalance
           - SUBJECT=release
           - SUBJECT=scaling
           - SUBJECT=strimzi,older-strimzi SHARD=1/2
           - SUBJECT=strimzi,older-strimzi SHARD=2/2
+          - SUBJECT=topics
         # These runners lack cgroup v1, so a maintainer runs this shard before a release.
         exclude:
           - shard: SUBJECT=machines
