@@ -41,6 +41,7 @@ func (r *runner) runAll(ctx context.Context, tests []suite.Test) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(r.temp)) }()
+	defer r.killOrphans()
 	var jobs []*job
 	var units []suite.Test
 	onRealParts := map[string][]string{}
@@ -159,7 +160,7 @@ func judge(name, log string, exitErr error, level suite.Level) (verdict, string)
 func (r *runner) command(ctx context.Context, dir string, line ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), suite.EnvLevel+"="+r.level().String())
+	cmd.Env = append(cmd.Environ(), suite.EnvLevel+"="+r.level().String(), r.mark())
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = time.Minute
 	return cmd
