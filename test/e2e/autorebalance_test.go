@@ -172,6 +172,12 @@ func (c *cluster) leave(brokers ...int32) {
 func (c *cluster) areRemoved(brokers ...int32) {
 	c.t.Helper()
 	c.await(4*time.Minute, c.registered(0, 1, 2))
+	c.awaitFreeIDs(brokers...)
+}
+
+// awaitFreeIDs waits until the PVCs of removed brokers are gone. Until then, a new broker gets another ID.
+func (c *cluster) awaitFreeIDs(brokers ...int32) {
+	c.t.Helper()
 	for _, id := range brokers {
 		c.await(time.Minute, func(ctx context.Context) error {
 			claims := &corev1.PersistentVolumeClaimList{}

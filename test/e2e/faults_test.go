@@ -74,7 +74,7 @@ func (c *cluster) begin(topic string) (end func()) {
 	}
 }
 
-// removal waits until only the given brokers remain, and the cluster is ready.
+// removal waits until only the given brokers remain of the five, the IDs of the others are free, and the cluster is ready.
 func (c *cluster) removal(left ...int64) {
 	c.t.Helper()
 	c.await(slow, c.nodeIDsAre("brokers", left...))
@@ -83,6 +83,7 @@ func (c *cluster) removal(left ...int64) {
 		ids = append(ids, int32(id))
 	}
 	c.await(slow, c.registered(ids...))
+	c.awaitFreeIDs(slices.DeleteFunc([]int32{0, 1, 2, 3, 4}, func(id int32) bool { return slices.Contains(ids, id) })...)
 	c.await(slow, c.isReady)
 }
 

@@ -130,6 +130,7 @@ func TestStatusCommandPrintsWorkingFixesForProblemsSuchAsTopicConflicts(t *testi
 	c.await(3*time.Minute, c.registered(1))
 	c.await(time.Minute, c.warns("OfflinePartitions"))
 	c.awaitStatus("OfflinePartitions").says("orders-0", apiv1.AnnotationNextNodeIDs)
+	c.awaitFreeIDs(0)
 	c.shell("kubectl annotate kafkanodepool brokers -n kafka 'strimzi.io/next-node-ids=[0]'")
 	c.scale("brokers", 1)
 	c.await(time.Minute, c.hasEvent("BrokerDiskEmpty", "orders-0"))
