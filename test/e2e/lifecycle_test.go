@@ -125,6 +125,11 @@ func (c *cluster) othersAreLeftAlone() {
 	pool := newPool("not-ours", 1, apiv1.RoleController, apiv1.RoleBroker)
 	pool.SetLabels(map[string]string{apiv1.LabelCluster: "not-ours"})
 	create(c.t, c.client, other, pool)
+	// Its own operator writes a status. Without one, it is nobody's cluster, which gets a NoOperator Event after two minutes.
+	other.Status.ObservedGeneration = other.Generation
+	if err := c.client.Status().Update(c.t.Context(), other); err != nil {
+		c.t.Fatal(err)
+	}
 
 	c.annotate(map[string]any{apiv1.AnnotationPauseReconciliation: "true"})
 	c.await(time.Minute, c.hasCondition(apiv1.ConditionReconciliationPaused, ""))
@@ -137,7 +142,8 @@ func (c *cluster) othersAreLeftAlone() {
 	c.reconcile(1)
 	c.await(time.Minute, c.hasCondition("Warning", "StrimziPodSetExists"))
 	c.await(time.Minute, c.hasEvent("StrimziPodSetExists", set.GetName()))
-	c.await(slow, c.isGone(&corev1.ConfigMap{}, health.ConfigMapName(name)))
+	// The health monitor lists StrimziPodSets every five minutes.
+	c.await(6*time.Minute, c.isGone(&corev1.ConfigMap{}, health.ConfigMapName(name)))
 	c.isUntouched()
 	if err := c.client.Delete(c.t.Context(), set); err != nil {
 		c.t.Fatal(err)
