@@ -142,8 +142,8 @@ func (c *cluster) othersAreLeftAlone() {
 	c.reconcile(1)
 	c.await(time.Minute, c.hasCondition("Warning", "StrimziPodSetExists"))
 	c.await(time.Minute, c.hasEvent("StrimziPodSetExists", set.GetName()))
-	// The health monitor lists StrimziPodSets every five minutes.
-	c.await(6*time.Minute, c.isGone(&corev1.ConfigMap{}, health.ConfigMapName(name)))
+	// This takes most of patience times slow, because the health monitor lists StrimziPodSets only every five minutes.
+	c.await(slow, c.isGone(&corev1.ConfigMap{}, health.ConfigMapName(name)))
 	c.isUntouched()
 	if err := c.client.Delete(c.t.Context(), set); err != nil {
 		c.t.Fatal(err)
