@@ -45,10 +45,6 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 	t.Helper()
 	n := &mutualNodes{files: t.TempDir()}
 	n.replace(t, signer, signer)
-	classes := t.TempDir()
-	if err := os.WriteFile(filepath.Join(classes, brokerconfig.SSLEngineFactoryClassName+".class"), brokerpod.EngineFactoryClass, 0o644); err != nil {
-		t.Fatal(err)
-	}
 	options := map[string]string{
 		"listener.security.protocol.map": "CONTROLLER:SSL,PLAINTEXT:PLAINTEXT," + mutualListener + ":SSL",
 		"inter.broker.listener.name":     mutualListener,
@@ -62,10 +58,20 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 	}
 	maps.Copy(options, config)
 	n.Cluster = kafkatest.Start(t, kafka.Options{
-		Version: version, Brokers: 2, ClassPath: []string{classes}, Config: options, Listeners: []kafka.Listener{{Name: mutualListener}},
+		Version: version, Brokers: 2, ClassPath: []string{engineFactoryFolder(t)}, Config: options, Listeners: []kafka.Listener{{Name: mutualListener}},
 		Debug: []string{"org.apache.kafka.common.network.SslTransportLayer"},
 	})
 	return n
+}
+
+// engineFactoryFolder returns a folder for Java's class path, with the class that Sluice gives to Kafka's nodes.
+func engineFactoryFolder(t *testing.T) string {
+	t.Helper()
+	folder := t.TempDir()
+	if err := os.WriteFile(filepath.Join(folder, brokerconfig.SSLEngineFactoryClassName+".class"), brokerpod.EngineFactoryClass, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return folder
 }
 
 // replace replaces the certificates of the nodes and the client, and the CAs that they trust.
@@ -230,15 +236,21 @@ func (n *mutualNodes) noticesARefusal(t *testing.T) {
 // mutualController is the ID of the controller.
 const mutualController = 1000
 
+// requireJDK is kafkatest.Require for a test that also compiles Java.
+func requireJDK(t *testing.T) {
+	t.Helper()
+	kafkatest.Require(t)
+	if err := policy.Available(); err != nil && os.Getenv("CI") != "true" {
+		t.Skip(err)
+	}
+}
+
 // TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource compares the behavior of the two classes rather than their bytes, because
 // compilers order constants differently.
 func TestEmbeddedSSLEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	suite.Declare(t, suite.Long, suite.TLS)
 	t.Parallel()
-	kafkatest.Require(t)
-	if err := policy.Available(); err != nil && os.Getenv("CI") != "true" {
-		t.Skip(err)
-	}
+	requireJDK(t)
 	libs, err := kafka.Fetch(t.Context(), kafka.DefaultVersion, os.Stderr)
 	if err != nil {
 		t.Fatal(err)

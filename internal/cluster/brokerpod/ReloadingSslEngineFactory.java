@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * changed. With Kafka's own factory, listeners read their files again only when an option of the broker is set, and
  * connections to the controllers only when the node restarts (KAFKA-20025).
  *
- * <p>While a file is missing or invalid, the last valid ones are used. All factories of a process share these: Kafka
- * creates one for each of its clients, for example when it starts to copy from another leader.
+ * <p>While a file is missing, invalid or being replaced, the last valid ones are used. All factories of a process share
+ * these: Kafka creates one for each of its clients, and an idle client's own may be from before a CA was replaced.
  *
  * <p>It has to be a single class: only its own file is on the class path.
  */
@@ -39,40 +39,44 @@ public final class ReloadingSslEngineFactory implements SslEngineFactory {
 
     private Map<String, ?> configs;
     private String paths;
-    /** The last content that was found, valid or not. */
-    private Map<String, Password> last;
+    /** The content that current uses, and the last content that could not be loaded. */
+    private Map<String, Password> loaded, rejected;
     private SslEngineFactory current;
 
     @Override
     public synchronized void configure(Map<String, ?> configs) {
         this.configs = configs;
         paths = configs.get(KEY_STORE) + " and " + configs.get(TRUST_STORE);
-        if (VALID.containsKey(paths)) {
-            load(VALID.get(paths));
-        }
         latest();
     }
 
     private synchronized SslEngineFactory latest() {
         try {
             Map<String, Password> found = read();
+            boolean isNew = !found.equals(loaded) && !found.equals(rejected);
             // If they differ when read again, they are being replaced, and the next connection uses them.
-            if (!found.equals(last) && (current == null || found.equals(read()))) {
+            if (isNew && (!VALID.containsKey(paths) || found.equals(read()))) {
+                rejected = found; // stays if load throws
                 load(found);
+            }
+            if (found.equals(loaded)) {
+                rejected = null;
                 if (!found.equals(VALID.put(paths, found))) {
                     log.info("Loaded the certificates in {}", paths);
                 }
-            }
-            if (found.equals(VALID.get(paths))) {
                 PROBLEMS.remove(paths);
+                return current;
             }
         } catch (IOException | RuntimeException e) {
-            if (current == null) {
+            if (!VALID.containsKey(paths)) {
                 throw new KafkaException("Cannot load the certificates in " + paths, e);
             }
             if (!e.toString().equals(PROBLEMS.put(paths, e.toString()))) {
                 log.warn("Cannot load the certificates in {}. New connections use the previous ones until this is corrected", paths, e);
             }
+        }
+        if (!VALID.get(paths).equals(loaded)) {
+            load(VALID.get(paths));
         }
         return current;
     }
@@ -92,7 +96,6 @@ public final class ReloadingSslEngineFactory implements SslEngineFactory {
     }
 
     private void load(Map<String, Password> content) {
-        last = content;
         Map<String, Object> options = new HashMap<>(configs);
         options.remove(KEY_STORE);
         options.remove(TRUST_STORE);
@@ -100,6 +103,7 @@ public final class ReloadingSslEngineFactory implements SslEngineFactory {
         SslEngineFactory next = new DefaultSslEngineFactory();
         next.configure(options);
         current = next;
+        loaded = content;
     }
 
     @Override
