@@ -242,6 +242,16 @@ func (c *Cluster) Log(id int32) (string, error) {
 	return n.logPath(), nil
 }
 
+// CopyLogs copies the log of each node that has been started into a folder.
+func (c *Cluster) CopyLogs(folder string) (err error) {
+	for _, n := range c.nodes {
+		if log, readErr := os.ReadFile(n.logPath()); !errors.Is(readErr, os.ErrNotExist) {
+			err = errors.Join(err, readErr, os.WriteFile(filepath.Join(folder, fmt.Sprintf("kafka-%s-node-%d.log", c.id, n.id)), log, 0o644))
+		}
+	}
+	return err
+}
+
 func (c *Cluster) node(id int32) (*node, error) {
 	for _, n := range c.nodes {
 		if n.id == id {

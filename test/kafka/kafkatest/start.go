@@ -28,7 +28,7 @@ func Require(tb testing.TB) {
 	tb.Skip(err)
 }
 
-// Start calls Require, and starts a real cluster that is stopped when the test ends.
+// Start calls Require, and starts a real cluster that is stopped when the test ends. A failed test keeps the nodes' logs as artifacts.
 func Start(tb testing.TB, options kafka.Options) *kafka.Cluster {
 	tb.Helper()
 	Require(tb)
@@ -38,6 +38,14 @@ func Start(tb testing.TB, options kafka.Options) *kafka.Cluster {
 	}
 	// Kill the cluster, because its data is no longer needed and a graceful shutdown is slow with many partitions.
 	tb.Cleanup(cluster.Kill)
+	tb.Cleanup(func() {
+		if !tb.Failed() {
+			return
+		}
+		if err := cluster.CopyLogs(tb.ArtifactDir()); err != nil {
+			tb.Error(err)
+		}
+	})
 	return cluster
 }
 
