@@ -85,8 +85,16 @@ func (f *realFaults) killUnnoticed(t *testing.T, id int32) {
 	}
 	if err := errors.Join(
 		f.cluster.Configure(map[string]string{"broker.session.timeout.ms": "3600000"}),
-		f.cluster.StopNode(t.Context(), quorum.Leader), f.cluster.StartNode(t.Context(), quorum.Leader), f.cluster.KillNode(id),
+		f.cluster.StopNode(t.Context(), quorum.Leader), f.cluster.StartNode(t.Context(), quorum.Leader),
 	); err != nil {
+		t.Fatal(err)
+	}
+	// StartNode does not wait for a dedicated controller, and a broker gives up a forwarded request after a minute.
+	kafkatest.Eventually(t, func(ctx context.Context) error {
+		_, err := f.Quorum(ctx)
+		return err
+	})
+	if err := f.cluster.KillNode(id); err != nil {
 		t.Fatal(err)
 	}
 }
