@@ -18,7 +18,7 @@ import (
 // TestPlaintextClusterIsMigratedToTLSUnderLoad starts with a cluster that was created without cert-manager, and then installs
 // cert-manager.
 func TestPlaintextClusterIsMigratedToTLSUnderLoad(t *testing.T) {
-	suite.Declare(t, suite.Nightly, suite.TLS)
+	suite.Declare(t, suite.Nightly, suite.TLS, suite.StartsFirst)
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	if stages := c.encryption(t.Context()); !slices.Equal(stages, []string{brokerconfig.Plain.String()}) {
 		t.Fatalf("without cert-manager the nodes are %v", stages)
