@@ -30,7 +30,7 @@ const keyReplacement = 25 * time.Minute
 // TestRenewalOfAllCertificatesCausesNoClientErrors renews all certificates again and again, under load of clients that connect
 // all the time. No client may see an error.
 func TestRenewalOfAllCertificatesCausesNoClientErrors(t *testing.T) {
-	suite.Declare(t, suite.Nightly, suite.TLS)
+	suite.Declare(t, suite.Nightly, suite.TLS, suite.Alone) // a connection that times out counts as an error
 	renewalFor := time.Duration(suite.Rounds(t, 4, 30)) * time.Minute
 	renewalEvery := max(time.Minute, renewalFor/6)
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
