@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * connections to the controllers only when the node restarts (KAFKA-20025).
  *
  * <p>While a file is missing, invalid or being replaced, the last valid ones are used. All factories of a process share
- * these: Kafka creates one for each of its clients, and an idle client's own may be from before a CA was replaced.
+ * these files, because Kafka creates a factory for each of its clients, such as a replica fetcher. A new factory has
+ * loaded nothing yet, and an idle factory may have loaded its certificates before a CA was replaced.
  *
  * <p>It has to be a single class: only its own file is on the class path.
  */
