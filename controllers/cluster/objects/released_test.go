@@ -94,6 +94,7 @@ func TestSluiceUpgradeLeavesRunningClustersUnchanged(t *testing.T) {
 		t.Run(file, func(t *testing.T) {
 			s := readReleased(t, stored.Second, file)
 			withTodaysLogging(s)
+			withTodaysEngineFactory(s)
 			p, changes := decideReleased(t, s)
 			if p.NeedsRestart(s) {
 				t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
@@ -116,6 +117,7 @@ func TestSluiceUpgradeLeavesRunningClustersUnchanged(t *testing.T) {
 func TestOperatorUpgradeRestartsNoNodeAndOnlyAnnotatesTheHeadlessService(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Third, "cluster.jsonl")
+	withTodaysEngineFactory(s)
 	p, changes := decideReleased(t, s)
 	if p.NeedsRestart(s) {
 		t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
@@ -149,6 +151,7 @@ func TestClustersOfEarlierReleasesKeepTheirExternalAccessAndMetrics(t *testing.T
 	} {
 		t.Run(file, func(t *testing.T) {
 			s := readReleased(t, stored.Fourth, file)
+			withTodaysEngineFactory(s)
 			var external []string
 			for _, name := range slices.Sorted(maps.Keys(s.Services)) {
 				if brokerpod.HasLabelForAnyListener(s.Services[name].Spec.Selector) {
