@@ -16,7 +16,7 @@ import (
 // controllers, while a Java producer writes from outside. Each scene begins and ends with a healthy cluster, and is followed by
 // reading back all that was acknowledged.
 func TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords(t *testing.T) {
-	suite.Declare(t, suite.Nightly, suite.Machines, suite.StartsFirst)
+	suite.Declare(t, suite.Nightly, suite.Machines, suite.Alone) // it measures pauses in writes, on three Kubernetes nodes
 	addMachines(t)
 	useCluster(t)
 	startCertManager(t)
@@ -51,7 +51,7 @@ func TestMachinesThatAreKubernetesNodesCanFailWithoutLosingAcknowledgedRecords(t
 func addMachines(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("machine"); err != nil {
-		t.Fatal("this test starts and kills machines, which it cannot do with CONTEXT: leave it out with SCENES")
+		t.Fatal("this test starts and kills machines, which it cannot do with CONTEXT: select only SUBJECT=kubernetes")
 	}
 	t.Cleanup(func() {
 		run(t, `for name in node-2 node-3 node-4; do
