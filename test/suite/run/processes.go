@@ -121,8 +121,17 @@ func (r *runner) runOne(ctx context.Context, t suite.Test, cmd *exec.Cmd) error 
 		// The artifacts include the brokers' disks.
 		err = os.RemoveAll(filepath.Join(r.results.folderOf(t), "_artifacts"))
 	}
-	fmt.Fprintf(r.out, "%s %s (%s)\n%s", v, title(t), time.Since(start).Round(time.Second), details)
+	fmt.Fprintf(r.out, "%s %s (%s)\n%s", v, title(t), cost(start, cmd.ProcessState), details)
 	return errors.Join(err, r.results.record(t, v))
+}
+
+// cost describes how long a process took. Its CPU time includes the children that it has waited for, such as brokers.
+func cost(start time.Time, ended *os.ProcessState) string {
+	if ended == nil {
+		return "not started"
+	}
+	cpu := ended.UserTime() + ended.SystemTime()
+	return fmt.Sprintf("%s, CPU time %s", time.Since(start).Round(time.Second), cpu.Round(time.Second))
 }
 
 // isInterrupted waits briefly, because Ctrl-C can end a test before the signal has reached this process.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/mod/modfile"
 
@@ -79,7 +80,10 @@ func (r *runner) runUnits(ctx context.Context, packages []suite.Test) (err error
 	for i, b := range r.batches(packages) {
 		events := filepath.Join(r.temp, fmt.Sprintf("events-%d.json", i))
 		line := append([]string{r.gotestsum, "--format", "pkgname", "--jsonfile", events, "--"}, r.arguments(b)...)
-		if exitErr := r.show(r.command(ctx, b.module, line...)); exitErr != nil {
+		cmd, start := r.command(ctx, b.module, line...), time.Now()
+		exitErr := r.show(cmd)
+		fmt.Fprintf(r.out, "Unit tests of %s (%s)\n", importPath(b.module, b.module), cost(start, cmd.ProcessState))
+		if exitErr != nil {
 			if isInterrupted(ctx) {
 				return err
 			}
