@@ -161,7 +161,8 @@ func (c *cluster) poolDeleted() {
 	c.admission("")
 	c.notRestarted(before)
 	c.nothingMore(since, entries{set: 1, gone: 1})
-	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 4", "ScaleDownHeld", "Drained: No replicas are left on broker 4", "BrokerRemoved: Broker 4", "BrokerUnregistered: Broker 4"))
+	c.await(time.Minute, c.hasEvents(since, "ScaleDownHeld", "Drained: No replicas are left on broker 4"))
+	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 4", "Drained: No replicas are left on broker 4", "BrokerRemoved: Broker 4", "BrokerUnregistered: Broker 4"))
 }
 
 // onlyRefusal returns any error other than a refusal by a webhook's rules.

@@ -141,7 +141,8 @@ func (c *cluster) leavesAndComesBack() {
 	c.await(slow, c.isReady)
 	c.notRestarted(before)
 	c.did(done, tally{set: 2, lifted: 1, alters: 4, unregistered: 1})
-	c.await(slow, c.hasReasonsInOrder("Cordoned", "ScaleDownHeld", "Uncordoned", "Cordoned", "Drained", "BrokerRemoved", "BrokerUnregistered"))
+	c.await(slow, c.hasReasonsInOrder("ScaleDownHeld", "Uncordoned"))
+	c.await(slow, c.hasReasonsInOrder("Cordoned", "Uncordoned", "Cordoned", "Drained", "BrokerRemoved", "BrokerUnregistered"))
 	load.stopAndVerify()
 }
 

@@ -46,7 +46,9 @@ func TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers(t *testing.T) {
 
 	c.nothingMore(since, entries{set: 2, lifted: 2})
 	for _, broker := range []string{"Broker 3", "Broker 4"} {
-		c.await(time.Minute, c.hasEvents(since, "Cordoned: "+broker, "Rebalancing", "ScaleDownHeld", "Uncordoned: "+broker))
+		c.await(time.Minute, c.hasEvents(since, "Cordoned: "+broker, "Rebalancing", "Uncordoned: "+broker))
+		// If Kafka answers the cordon slowly, the scale-down is held before the cordon is reported.
+		c.await(time.Minute, c.hasEvents(since, "ScaleDownHeld", "Uncordoned: "+broker))
 	}
 	c.await(time.Minute, c.hasEvents(since, "Rebalancing", "RebalanceStopped"))
 	c.hasNodeIDs("brokers", 0, 1, 2, 3, 4)

@@ -364,12 +364,14 @@ func (e *topicEnv) idleResyncs(slices float64) {
 	e.Logf("found nothing: %s", after.calls(before))
 }
 
-// eventually polls until a condition holds or patience runs out; the caller judges the
-// last result.
+// eventually polls until a condition holds. If patience runs out, it fails the test but returns, so that the caller can
+// describe the last result.
 func (e *topicEnv) eventually(holds func(context.Context) (bool, error)) {
 	e.Helper()
 	err := wait.PollUntilContextTimeout(e.Context(), 200*time.Millisecond, patience, true, holds)
-	if err != nil && !wait.Interrupted(err) {
+	if wait.Interrupted(err) {
+		e.Errorf("the condition does not hold after %s: %v", patience, err)
+	} else if err != nil {
 		e.Fatal(err)
 	}
 }
