@@ -9,6 +9,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
 // readCertManagerCertificate returns the certificate, key and CAs that cert-manager wrote to the Secret. It returns nil if the
@@ -30,8 +32,14 @@ func (r *reconciler) readCertManagerCertificate(ctx context.Context, secret *cor
 	if err := checkUsable(cert, r.Hosts, r.Clock.Now()); err != nil {
 		return nil, fmt.Errorf("not serving the certificate of cert-manager in Secret %s, because API servers would refuse it: %w", r.secretKey(), err)
 	}
+	if first := cert.limiting(); r.Clock.Now().After(tlskeys.OverdueAt(first)) {
+		r.logger(ctx).Error(nil, "The serving certificate or its CA is overdue for renewal, and admission fails once it has expired: "+reissueAdvice,
+			"secret", r.secretKey(), "subject", first.Subject.String(), "notAfter", first.NotAfter.UTC())
+	}
 	return cert, nil
 }
+
+const reissueAdvice = "make sure that cert-manager runs and that its issuer has a renewed CA, and then delete the Secret to have it issued again"
 
 // substituteCA returns the certificate to put in the webhooks' caBundle if the issuer provides no ca.crt. That is the last
 // certificate in the chain that verifies the leaf, or else the leaf itself. This works because Go, and therefore the API
@@ -53,6 +61,9 @@ func substituteCA(cert *servingCertificate, now time.Time) *x509.Certificate {
 // do not always issue what the Certificate resource asks for. It is enough if the certificate is valid for one of the hosts,
 // because the operator does not know which host the API servers call.
 func checkUsable(cert *servingCertificate, hosts []string, now time.Time) error {
+	if ca := cert.limiting(); ca != cert.leaf() && cert.isExpired(now) {
+		return fmt.Errorf("its CA %q expired at %s: %s", ca.Subject, ca.NotAfter.UTC().Format(time.RFC3339), reissueAdvice)
+	}
 	if err := cert.verify(now); err != nil {
 		return fmt.Errorf("it was not issued by the CA in %s: %w; check which CA its issuer returns", caCertKey, err)
 	}

@@ -109,7 +109,7 @@ func TestCertManagerCertificateIsServedOnlyIfItsChainAndHostsAreValid(t *testing
 
 		"without the chain to the root":    {between.leaf(t, testHost).secretData(t, root), []string{"was not issued by the CA in ca.crt", "issuer"}},
 		"with another CA of the same name": {root.leaf(t, testHost).secretData(t, other), []string{"was not issued by the CA in ca.crt"}},
-		"issued by an expired CA":          {past.leaf(t, testHost).secretData(t, past), []string{"was not issued by the CA in ca.crt", "expired"}},
+		"issued by an expired CA":          {past.leaf(t, testHost).secretData(t, past), []string{`its CA "CN=past" expired`}},
 		"for another host":                 {root.leaf(t, "example.com").secretData(t, root), []string{"for [example.com]", testHost, "dnsNames"}},
 		"for another host, without any CA": {root.leaf(t, "example.com").secretData(t, nil), []string{"for [example.com]"}},
 	}

@@ -150,7 +150,7 @@ func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 	if serve {
 		r.servedSource.serve(r.target)
 		r.logger(ctx).Info("Serving a new certificate", "reason", reason,
-			"hosts", r.target.hosts(), "notAfter", r.target.leaf().NotAfter.UTC())
+			"hosts", r.target.hosts(), "notAfter", r.target.limiting().NotAfter.UTC())
 		// Reconcile again soon, to retire the CAs that are no longer needed.
 		return delayAfterCertificateSwitch
 	}

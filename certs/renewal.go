@@ -7,6 +7,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
 // This file decides when the operator's self-signed webhook certificate, which is stored in a Secret, has to be replaced.
@@ -83,7 +85,7 @@ func renewIfNearExpiry(in *renewalInput) renewalDecision {
 		return renewalDecision{}
 	}
 	return renewalDecision{reason: fmt.Sprintf("the serving certificate expires at %s, and has been due for renewal since %s",
-		in.certificate.leaf().NotAfter.UTC().Format(time.RFC3339), renewAt.UTC().Format(time.RFC3339))}
+		in.certificate.limiting().NotAfter.UTC().Format(time.RFC3339), renewAt.UTC().Format(time.RFC3339))}
 }
 
 func renewIfHostsMissing(in *renewalInput) renewalDecision {
@@ -99,12 +101,20 @@ func renewIfHostsMissing(in *renewalInput) renewalDecision {
 	return renewalDecision{reason: "the serving certificate is not valid for " + strings.Join(missing, ", "), keepHosts: true}
 }
 
-// renewalTime returns the time at which two thirds of a certificate's lifetime have passed: day 60 for a 90-day certificate.
-// The lifetime counts from when the certificate was issued. That is later than NotBefore, which is set back by
-// clockSkewAllowance.
+// renewalTime returns when Sluice renews a self-signed certificate, whose NotBefore is set back by clockSkewAllowance.
 func renewalTime(cert *servingCertificate) time.Time {
-	lifetime := cert.leaf().NotAfter.Sub(cert.leaf().NotBefore.Add(clockSkewAllowance))
-	return cert.leaf().NotAfter.Add(-lifetime / 3)
+	return renewalTimeFrom(cert, cert.leaf().NotBefore.Add(clockSkewAllowance))
+}
+
+// renewalTimeFrom returns the time at which two thirds of a certificate's lifetime have passed, as cert-manager does: day 60
+// for a 90-day certificate. The time is earlier if a CA in the chain is overdue by then.
+func renewalTimeFrom(cert *servingCertificate, issuedAt time.Time) time.Time {
+	expiry := cert.leaf().NotAfter
+	due := expiry.Add(-expiry.Sub(issuedAt) / 3)
+	if ca := cert.limiting(); ca != cert.leaf() && tlskeys.OverdueAt(ca).Before(due) {
+		return tlskeys.OverdueAt(ca)
+	}
+	return due
 }
 
 // hostsForRenewal returns the hosts of the certificate that replaces current, sorted and unique.

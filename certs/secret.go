@@ -170,7 +170,14 @@ func (cert *servingCertificate) verify(now time.Time) error {
 	return err
 }
 
-func (cert *servingCertificate) isExpired(now time.Time) bool { return now.After(cert.leaf().NotAfter) }
+// limiting returns the certificate or CA with which the chain expires. cert-manager signs certificates that outlive their CA.
+func (cert *servingCertificate) limiting() *x509.Certificate {
+	return tlskeys.Limiting(tlskeys.ChainOf(&cert.certificate), cert.cas)
+}
+
+func (cert *servingCertificate) isExpired(now time.Time) bool {
+	return now.After(cert.limiting().NotAfter)
+}
 
 // hosts returns the sorted hosts of the certificate.
 func (cert *servingCertificate) hosts() []string {

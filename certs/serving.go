@@ -51,24 +51,22 @@ func (s *Source) Ready(*http.Request) error {
 	}
 	if now := s.clock.Now(); cert.isExpired(now) {
 		return fmt.Errorf("%w at %s; see the log of the certificates controller",
-			ErrExpired, cert.leaf().NotAfter.UTC().Format(time.RFC3339))
+			ErrExpired, cert.limiting().NotAfter.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
 
-// Schedule returns when the served certificate is due for renewal, and when it expires. Both times are zero while no
+// Schedule returns when the served certificate is due for renewal, and when its chain expires. Both times are zero while no
 // certificate is served.
 func (s *Source) Schedule(mode Mode) (renewal, expiry time.Time) {
 	cert := s.servedCertificate()
 	if cert == nil {
 		return time.Time{}, time.Time{}
 	}
-	expiry = cert.leaf().NotAfter
 	if mode == ModeCertManager {
-		// cert-manager renews a certificate after two thirds of the time from NotBefore to NotAfter.
-		return expiry.Add(-expiry.Sub(cert.leaf().NotBefore) / 3), expiry
+		return renewalTimeFrom(cert, cert.leaf().NotBefore), cert.limiting().NotAfter
 	}
-	return renewalTime(cert), expiry
+	return renewalTime(cert), cert.limiting().NotAfter
 }
 
 func (s *Source) servedCertificate() *servingCertificate { return s.current.Load() }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
 // This file reads the clients CAs, which sign the certificates of Kafka users, from the Secret <cluster>-clients-ca-cert.
@@ -47,13 +49,13 @@ func (c *cluster) readClientsBundle(a *authority) {
 // the entry is missing, all roots that look like bottom CAs are returned as ignored instead.
 func bottomCAs(entry, primaryCAs []*x509.Certificate) (bottom, ignored []*x509.Certificate) {
 	all := slices.Concat(entry, primaryCAs)
-	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).matches) })
-	for _, ca := range latestExpiryFirst(entry) {
+	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, tlskeys.SignerOf(ca).Matches) })
+	for _, ca := range tlskeys.LatestExpiryFirst(entry) {
 		switch {
 		case slices.ContainsFunc(all, func(child *x509.Certificate) bool {
-			return !isSameCA(child, ca) && !isRoot(child) && signerOf(child).matches(ca)
+			return !isSameCA(child, ca) && !tlskeys.IsRoot(child) && tlskeys.SignerOf(child).Matches(ca)
 		}): // ca is the parent of another CA
-		case incomplete && isRoot(ca):
+		case incomplete && tlskeys.IsRoot(ca):
 			ignored = append(ignored, ca)
 		default:
 			bottom = append(bottom, ca)
@@ -71,7 +73,7 @@ func (c *cluster) observeCAWithoutPrivateKey(a *authority) {
 		a.trustCandidates = slices.Clone(a.currentTrust) // keep the trusted CAs until the user has repaired the Secret
 		return
 	}
-	a.providedCAChain = slices.Concat(bottom[:1], chainAbove(bottom[0], bundle))
+	a.providedCAChain = slices.Concat(bottom[:1], tlskeys.ChainAbove(bottom[0], bundle))
 	if a.currentSigner != nil && c.isKeyOmitted(a) && !containsCA(slices.Concat(a.trustCandidates, bundle), a.currentSigner.ca) {
 		// Sluice signs with its own copy of the CA's key pair. The user has removed that CA, so the copy must stop signing.
 		a.currentSigner = nil

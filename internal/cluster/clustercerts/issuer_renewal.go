@@ -8,6 +8,7 @@ import (
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -46,7 +47,7 @@ func (c *cluster) checkIssuerCAExpiry(trusted []*x509.Certificate) ([]*certmanag
 	// The probe is the certificate that stops being valid first. validUntil is the earliest expiry of a certificate and of the
 	// CAs in its chain. probe.chain has only these CAs, and not the probe itself.
 	probe := slices.MinFunc(expiring, func(a, b *certificate) int { return a.validUntil().Compare(b.validUntil()) })
-	ca := firstToExpire(probe.chain)
+	ca := tlskeys.FirstToExpire(probe.chain)
 	subject := "the CA " + formatSubject(ca) + " of " + c.customIssuer.Kind + " " + c.customIssuer.Name
 	// If clients accept the probe but reject another broker's certificate, the issuer has switched to a CA that clients do
 	// not have. Requesting the probe again would make them reject the probe too.

@@ -39,7 +39,7 @@ type certSummary struct {
 	intermediatesExpiry time.Time
 	// chainSigners serves to verify the chain as a client does. It has the CA that signed the certificate, followed by the CA
 	// that signed each intermediate CA that is sent with the certificate. A client must trust one of these CAs.
-	chainSigners []signer
+	chainSigners []tlskeys.Signer
 	// hostHashes are the hashes of the certificate's DNS names and IP addresses.
 	hostHashes []uint64
 }
@@ -81,10 +81,10 @@ func readCertSummary(certificate, key []byte) *certSummary {
 		summary = &certSummary{notBefore: c.NotBefore, notAfter: c.NotAfter,
 			signerID: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
 		summary.hostHashes = hostHashesOf(c)
-		intermediates := withoutRoot(chainAbove(c, readCAs(certificate)))
-		summary.intermediatesExpiry, summary.chainSigners = earliestExpiry(intermediates), []signer{signerOf(c)}
+		intermediates := withoutRoot(tlskeys.ChainAbove(c, readCAs(certificate)))
+		summary.intermediatesExpiry, summary.chainSigners = earliestExpiry(intermediates), []tlskeys.Signer{tlskeys.SignerOf(c)}
 		for _, ca := range intermediates {
-			summary.chainSigners = append(summary.chainSigners, signerOf(ca))
+			summary.chainSigners = append(summary.chainSigners, tlskeys.SignerOf(ca))
 		}
 	}
 	summaryCache.Add(hashes, summary)
@@ -127,7 +127,7 @@ func parseCAKeyPair(certificate, key []byte, now time.Time) *keyPair {
 	}
 	caPair := &keyPair{ca: pair.Leaf, key: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})}
 	if len(pair.Certificate) > 1 {
-		caPair.parents = chainAbove(pair.Leaf, readCertificates(certificate))
+		caPair.parents = tlskeys.ChainAbove(pair.Leaf, readCertificates(certificate))
 	}
 	return caPair
 }

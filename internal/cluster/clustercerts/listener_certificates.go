@@ -82,7 +82,7 @@ func (l ListenerCertificate) combinedPEM(now time.Time) ([]byte, error) {
 	}
 	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
 	// Java refuses a chain that is out of order, or has other certificates in it.
-	parents := slices.DeleteFunc(chainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
+	parents := slices.DeleteFunc(tlskeys.ChainAbove(pair.Leaf, readCAs(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
 	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
 		encodeCertificates(pair.Leaf), encodeCertificates(parents...)), err
 }
@@ -90,7 +90,7 @@ func (l ListenerCertificate) combinedPEM(now time.Time) ([]byte, error) {
 func (c *cluster) listenerWarnings(l ListenerCertificate, chain []*x509.Certificate) (warnings []Warning) {
 	subject := "the certificate of listener " + l.Listener.Name
 	fix := "put a new certificate into the Secret " + brokerconfig.ConfigurationOf(l.Listener).Certificate.SecretName
-	if first := firstToExpire(chain); c.isDueForRenewal(first) {
+	if first := tlskeys.FirstToExpire(chain); c.isDueForRenewal(first) {
 		warnings = append(warnings, c.expiryWarning(subject, first.NotAfter, fix))
 	}
 	uncoveredHosts := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(l.Hosts))),

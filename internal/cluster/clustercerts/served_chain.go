@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -47,9 +48,9 @@ func (c *cluster) observeChains(clusterCA *authority) {
 // buildChainAsClient returns the chain that a client would build, up to the first trusted root. sent lists the intermediate
 // CAs that the server sends. They take precedence over renewed versions in trusted, because many clients trust only the root
 // and so depend on the intermediates that the server sends.
-func buildChainAsClient(firstSigner signer, sent, trusted []*x509.Certificate) []*x509.Certificate {
-	roots := slices.DeleteFunc(latestExpiryFirst(trusted), func(ca *x509.Certificate) bool { return !isRoot(ca) })
-	return chainFrom(firstSigner, slices.Concat(roots, latestExpiryFirst(sent), latestExpiryFirst(trusted)))
+func buildChainAsClient(firstSigner tlskeys.Signer, sent, trusted []*x509.Certificate) []*x509.Certificate {
+	roots := slices.DeleteFunc(tlskeys.LatestExpiryFirst(trusted), func(ca *x509.Certificate) bool { return !tlskeys.IsRoot(ca) })
+	return tlskeys.ChainFrom(firstSigner, slices.Concat(roots, tlskeys.LatestExpiryFirst(sent), tlskeys.LatestExpiryFirst(trusted)))
 }
 
 // validUntil returns when clients begin to reject a certificate: when the certificate or a CA in its chain expires.
@@ -61,7 +62,7 @@ func (cert *certificate) validUntil() time.Time {
 // certificate. cert-manager signs certificates that outlive their CA, and does not issue them again when the CA is renewed
 // (https://github.com/cert-manager/cert-manager/issues/5864).
 func (c *cluster) isLimitedByExpiringCA(cert *certificate) bool {
-	ca := firstToExpire(cert.chain)
+	ca := tlskeys.FirstToExpire(cert.chain)
 	return ca != nil && !cert.issuedCert.notAfter.Before(ca.NotAfter) && c.isDueForRenewal(ca)
 }
 
@@ -116,7 +117,7 @@ func (c *cluster) secretsRejectedByClients(trusted []*x509.Certificate) []string
 // isTrustedOrTrustUnknown reports whether one of the trusted CAs verifies the certificate, or the trusted CAs are not known yet.
 func (cert *certificate) isTrustedOrTrustUnknown(trusted []*x509.Certificate) bool {
 	return len(trusted) == 0 ||
-		slices.ContainsFunc(cert.issuedCert.chainSigners, func(s signer) bool { return slices.ContainsFunc(trusted, s.matches) })
+		slices.ContainsFunc(cert.issuedCert.chainSigners, func(s tlskeys.Signer) bool { return slices.ContainsFunc(trusted, s.Matches) })
 }
 
 // customIssuerSecrets returns the names of the Secrets with a certificate of the custom issuer for which matches returns

@@ -14,6 +14,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 )
 
 // Users can bring their own CA in place of the CA that cert-manager would generate. Such a user-provided CA is stored in the
@@ -58,7 +59,7 @@ func (c *cluster) detectUserProvidedCA(name, trustFile string) bool {
 	return slices.ContainsFunc(candidates, func(ca *x509.Certificate) bool {
 		// Skip a root CA if the CA is not declared, or if the root has the subject of a generated CA. An intermediate CA is
 		// never skipped, because cert-manager generates only roots.
-		if isRoot(ca) && (!declared || c.isGeneratedCA(ca, name)) {
+		if tlskeys.IsRoot(ca) && (!declared || c.isGeneratedCA(ca, name)) {
 			return false
 		}
 		// The certificate counts if the user wrote the published Secret, or if it matches the private key in ca.key. A
@@ -105,9 +106,9 @@ func (c *cluster) readUserKeyPair(name string) *keyPair {
 		c.recheckAt(ca.NotBefore)
 		return c.Now.Before(ca.NotBefore)
 	})
-	for _, ca := range latestExpiryFirst(bundle) {
+	for _, ca := range tlskeys.LatestExpiryFirst(bundle) {
 		if pair := c.pairWithUserKey(ca, name); pair != nil {
-			pair.parents = chainAbove(ca, bundle)
+			pair.parents = tlskeys.ChainAbove(ca, bundle)
 			return pair
 		}
 	}

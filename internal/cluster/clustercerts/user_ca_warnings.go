@@ -41,7 +41,7 @@ func (c *cluster) userCAWarnings(a *authority) []Warning {
 			fmt.Sprintf("your own CA in Secret %s is not used, because its name constraints forbid %s: provide a CA that permits the domain %s.svc",
 				published, words.List(a.forbiddenHosts, words.DefaultListLimit), c.Kafka.Namespace)})
 	}
-	if ca := firstToExpire(a.providedCAChain); ca != nil && c.isDueForRenewal(ca) {
+	if ca := tlskeys.FirstToExpire(a.providedCAChain); ca != nil && c.isDueForRenewal(ca) {
 		warnings = append(warnings, c.expiryWarning("your own CA or its chain", ca.NotAfter, "renew it in Secret "+published))
 	}
 	return warnings
