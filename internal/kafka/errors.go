@@ -176,6 +176,9 @@ func IsRetriable(err error) bool {
 // or ErrTLS.
 func IsConnectionFailure(err error) bool { return transport.IsConnectionFailure(err) }
 
+// IsRefusal reports whether a connection failed over credentials or a certificate: ErrAuthentication or ErrTLS.
+func IsRefusal(err error) bool { return errors.Is(err, ErrAuthentication) || errors.Is(err, ErrTLS) }
+
 // RetryDelay returns how long Kafka asks the client to wait after this error; zero if it does
 // not.
 func RetryDelay(err error) time.Duration {

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -18,21 +19,30 @@ import (
 type Authority struct {
 	certificate *x509.Certificate
 	key         *ecdsa.PrivateKey
+	// chain has the intermediate CAs that follow an issued certificate, in PEM form.
+	chain []byte
 }
 
 // NewAuthority creates a CA with the given name.
-func NewAuthority(name string) (*Authority, error) {
+func NewAuthority(name string) (*Authority, error) { return newAuthority(Subject{Name: name}, nil) }
+
+// Intermediate creates a CA below this one.
+func (a *Authority) Intermediate(s Subject) (*Authority, error) { return newAuthority(s, a) }
+
+func newAuthority(s Subject, parent *Authority) (*Authority, error) {
+	name := s.Name
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("making the CA %s: %w", name, err)
 	}
-	template, err := unsigned(Subject{Name: name})
+	template, err := unsigned(s)
 	if err != nil {
 		return nil, fmt.Errorf("making the CA %s: %w", name, err)
 	}
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign
-	raw, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	signer := cmp.Or(parent, &Authority{certificate: template, key: key})
+	raw, err := x509.CreateCertificate(rand.Reader, template, signer.certificate, key.Public(), signer.key)
 	if err != nil {
 		return nil, fmt.Errorf("making the CA %s: %w", name, err)
 	}
@@ -40,7 +50,11 @@ func NewAuthority(name string) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making the CA %s: %w", name, err)
 	}
-	return &Authority{certificate: certificate, key: key}, nil
+	created := &Authority{certificate: certificate, key: key}
+	if parent != nil {
+		created.chain = append(created.CA(), parent.chain...)
+	}
+	return created, nil
 }
 
 // Subject identifies the owner of a certificate.
@@ -104,7 +118,7 @@ func (a *Authority) Issue(s Subject) (certificate, key []byte, err error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("issuing a certificate for %s: %w", s.Name, err)
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), nil
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw}), a.chain...), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded}), nil
 }
 
 // Server returns the configuration of a server with a certificate for the subject. If it asks clients for

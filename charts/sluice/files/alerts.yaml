@@ -179,7 +179,9 @@ groups:
 
       - alert: SluiceHealthUnknown
         expr: |
-          max by (job, namespace, cluster) (sluice_health_state{job="sluice/sluice", state="Unknown"})
+          max by (job, namespace, cluster) (
+            sluice_health_state{job="sluice/sluice", state="Unknown"} or sluice_health_problem{job="sluice/sluice", problem="NewConnectionsFail"}
+          )
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -217,11 +219,12 @@ groups:
       - alert: SluiceClusterCertificateNotRenewed
         expr: |
           max by (job, namespace, cluster, reason) (sluice_cluster_condition{job="sluice/sluice", reason=~"CertificateNotRenewed|CertificateExpired|CertificateMissing|CertManagerMissing"})
+          or on (job, namespace, cluster) max by (job, namespace, cluster) (sluice_health_problem{job="sluice/sluice", problem=~"CertificatesExpiring|CertificatesExpired"})
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: A Kafka cluster certificate has not been renewed.
-          description: Check cert-manager and your CAs, and read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
+          description: Check your CAs, and cert-manager or Strimzi. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclustercertificatenotrenewed
 
       - alert: SluiceServingCertificateNotRenewed
@@ -242,7 +245,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Sluice cannot apply KafkaTopics.
-          description: Sluice cannot connect to the Kafka cluster {{ $labels.cluster }}. Check the cluster's Events for the cause.
+          description: Sluice cannot connect to the Kafka cluster {{ $labels.cluster }}. Run sluice status -A, or check the cluster's Events, for the cause.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicetopicsnotapplied
 
       # Empty partitions finish without any copied bytes.

@@ -157,7 +157,13 @@ func (o Options) observe(ctx context.Context, kafka health.Kafka) (*health.Clust
 			fmt.Fprintln(o.Progress, "Waiting for a broker or a controller that is slow to answer…")
 		}).Stop()
 	}
-	return health.Observe(ctx, kafka)
+	cluster, err := health.Observe(ctx, kafka)
+	if prober, canProbe := kafka.(health.Prober); err == nil && canProbe {
+		// The verdict does not depend on this reading, because the connections have just verified the same certificates.
+		certificates, _ := prober.Certificates(ctx, nil)
+		cluster.NewClients = health.NewClients{At: time.Now(), Certificates: certificates}
+	}
+	return cluster, err
 }
 
 // checkNodesAndRackExist returns an error if the flags name a node or a rack that does not exist. Stopping such a node would

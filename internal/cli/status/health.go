@@ -124,6 +124,11 @@ func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "--output=wide")}
 	case p.Kind == health.LeftoverThrottles:
 		return []Step{{Advice: "sluice rebalance --stop removes them."}}
+	case p.Kind == health.CertificatesExpired, p.Kind == health.CertificatesExpiring:
+		return []Step{c.step("Read the conditions of the Kafka:", "describe", "kafka", c.name)}
+	case p.Kind == health.OffsetsTopicNotCreatable:
+		return []Step{c.step("To lower it, set it in spec.kafka.config:", "edit", "kafka", c.name)}
+	case p.Kind == health.NewConnectionsFail: // the pod runs
 	case pod != "":
 		return []Step{c.step("Unless the node is just restarting, check its pod:", "describe", "pod", pod)}
 	}

@@ -22,7 +22,14 @@ type Report struct {
 
 // Judge returns the health of the cluster.
 func (c *Cluster) Judge() Report {
-	return Report{Broken: c.brokenFindings(), Risks: c.riskFindings(), Unknown: c.unknownFindings(), Notices: c.notices()}
+	expired, expiring := c.NewClients.certificateFindings()
+	noGroups, unknownGroups := c.offsetsTopicFindings()
+	return Report{
+		Broken:  slices.Concat(expired, c.brokenFindings(), noGroups),
+		Risks:   c.riskFindings(),
+		Unknown: slices.Concat(c.newConnectionFindings(), c.unknownFindings(), unknownGroups),
+		Notices: slices.Concat(expiring, c.notices()),
+	}
 }
 
 // availability returns what clients could do with a partition without the brokers in stopped. stopped must include the

@@ -17,6 +17,9 @@ const (
 	ControllersBehind   Kind = "ControllersBehind"
 	ControllersReplaced Kind = "ControllersReplaced"
 	DisksOffline        Kind = "DisksOffline"
+
+	CertificatesExpired      Kind = "CertificatesExpired"
+	OffsetsTopicNotCreatable Kind = "OffsetsTopicNotCreatable"
 )
 
 // Kinds of risks.
@@ -56,12 +59,16 @@ const (
 	NotObserved Kind = "NotObserved"
 	// UnknownMachines means that the operator could not list the pods. Only the operator reports it.
 	UnknownMachines Kind = "UnknownMachines"
+	// NewConnectionsFail is a gap, because the cause may concern only the operator's credentials. Only the operator reports it.
+	NewConnectionsFail  Kind = "NewConnectionsFail"
+	UnknownOffsetsTopic Kind = "UnknownOffsetsTopic"
 )
 
-// Kinds of notices, about operations that someone has started and may have forgotten.
+// Kinds of notices, about things that someone may have forgotten.
 const (
 	ReassignmentsInFlight Kind = "ReassignmentsInFlight"
 	BrokersDemoted        Kind = "BrokersDemoted"
+	CertificatesExpiring  Kind = "CertificatesExpiring"
 )
 
 // kindInfo holds the cluster state that a kind of finding causes, and the advice for fixing the problem.
@@ -73,6 +80,8 @@ type kindInfo struct {
 }
 
 const raiseReplicationFactor = "Raise the replication factor. If the topic has a KafkaTopic, set spec.replicas there."
+
+const renewCertificate = "Renew the certificate, and have the brokers load it. If Strimzi or cert-manager should have renewed it, check why they have not."
 
 // kindInfos has an entry for every Kind. `sluice check` and `sluice status` add the commands that carry out a remedy.
 var kindInfos = map[Kind]kindInfo{
@@ -88,6 +97,8 @@ var kindInfos = map[Kind]kindInfo{
 	ControllersReplaced: {Degraded, false, "Remove the old voter with kafka-metadata-quorum.sh remove-controller, and then run add-controller on the node."},
 	DisksOffline: {Degraded, false, "If the disk is full, free some space, and otherwise repair it. Then restart the broker. " +
 		"Do not replace the disk while partitions are offline, because it may hold their only copy."},
+	CertificatesExpired:      {Unavailable, false, renewCertificate},
+	OffsetsTopicNotCreatable: {Unavailable, false, "Add brokers, or lower " + offsetsFactorConfig + " in the brokers' config, which takes a restart."},
 
 	DisksNearlyFull:   {Degraded, false, "Enlarge the disks, shorten the retention, or move replicas to disks that have room."},
 	SingleReplica:     {Healthy, false, raiseReplicationFactor},
@@ -111,11 +122,14 @@ var kindInfos = map[Kind]kindInfo{
 	UnknownDiskUsage:    {Unknown, false, "Check the free space on the broker's host."},
 	UnknownThrottles:    {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics, or check again."},
 	NotRevealed:         {Unknown, false, "Hosted services often withhold this information. Look for it in the provider's own monitoring."},
-	NotObserved:         {Unknown, false, "Make sure that the brokers run, and that the operator can connect to them."},
+	NotObserved:         {Unknown, false, "Unless a certificate or the credentials are the cause, make sure that the brokers run, and that the operator can connect to them."},
 	UnknownMachines:     {Unknown, false, "Make sure that the operator may list the pods in the namespace of the Kafka."},
+	NewConnectionsFail:  {Unknown, false, "Correct this before the operator or a broker restarts. Other clients may be failing for the same reason."},
+	UnknownOffsetsTopic: {Unknown, true, "Grant the user DESCRIBE_CONFIGS on the cluster, or check again after a consumer group has run."},
 
 	ReassignmentsInFlight: {Healthy, false, "Wait until the reassignments end. Sluice starts no other move before that. If the process that began them is gone, sluice rebalance --stop helps to end them."},
 	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote each demoted broker."},
+	CertificatesExpiring:  {Healthy, false, renewCertificate},
 }
 
 // State returns the state of a cluster that has only this kind of problem. It returns Unknown for an unrecognized kind,

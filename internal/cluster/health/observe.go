@@ -51,6 +51,12 @@ type Cluster struct {
 	DiskLimit float64
 	// ShowSizes puts the sizes of topics into messages. The operator omits them, so that its report does not change as topics grow.
 	ShowSizes bool
+	// NewClients is set by the caller, who knows the cluster's listeners, and whether its own connections are new.
+	NewClients NewClients
+
+	// offsetsFactor is zero if the offsets topic exists, or if offsetsFactorErr says why the factor is not known.
+	offsetsFactor    int
+	offsetsFactorErr error
 
 	hidesReassignments bool
 	// unfiltered is the cluster from which Excluding has made this one.
@@ -90,6 +96,7 @@ func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
 	c.readTopics(view.PinToSourceBroker(ctx), kafka, logs)
 	c.readThrottles(view.PinToSourceBroker(ctx), kafka)
 	c.defaultBrokerConfig, _ = kafka.DefaultConfig(view.PinToSourceBroker(ctx))
+	c.readOffsetsFactor(ctx, kafka)
 	return c, ctx.Err()
 }
 

@@ -13,7 +13,8 @@ type State string
 
 // States, from the worst to the best.
 const (
-	// Unavailable clusters have no active controller, or partitions that are offline or refuse writes with acks=all.
+	// Unavailable clusters fail their clients: they have no active controller, partitions that are offline or refuse writes with
+	// acks=all, an expired certificate, or no consumer groups.
 	Unavailable State = "Unavailable"
 	// Degraded clusters serve all partitions, but lack replicas, brokers, controllers, disks or disk space.
 	Degraded State = "Degraded"
@@ -70,9 +71,12 @@ func (r Record) IsOutdated(now time.Time) bool {
 		!slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Kind == NotObserved })
 }
 
-// Findings returns the findings in Broken, Risks and Unknown as one list. It leaves out Notices, which describe harmless
-// states such as a reassignment in flight.
-func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
+// Findings returns the findings in Broken, Risks and Unknown as one list. Of the Notices, it includes only an expiry,
+// because the others describe harmless states such as a reassignment in flight.
+func (r Report) Findings() []Finding {
+	expiring := slices.DeleteFunc(slices.Clone(r.Notices), func(f Finding) bool { return f.Kind != CertificatesExpiring })
+	return slices.Concat(r.Broken, expiring, r.Risks, r.Unknown)
+}
 
 // Next returns the record after a new observation. A state or a problem that persists keeps its Since time. The caller
 // advances ObservedAt if the observation has succeeded.

@@ -62,6 +62,29 @@ func (d *Dialer) parseTLSCached(settings *security.TLS) (*parsedTLS, error) {
 
 // Dial connects to a host:port.
 func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := d.dialTCP(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if conn.tls == nil {
+		return d.limitResponseSize(&plainConn{Conn: conn, address: conn.address}), nil
+	}
+	encryptedConn, err := d.handshakeTLS(ctx, conn, conn.tls, conn.address, conn.host)
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return d.limitResponseSize(encryptedConn), nil
+}
+
+// tcpConn is a connection before its TLS handshake. tls is nil if it needs no handshake.
+type tcpConn struct {
+	net.Conn
+	host, address string
+	tls           *security.TLS
+}
+
+func (d *Dialer) dialTCP(ctx context.Context, network, address string) (*tcpConn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not host:port: %w", address, err)
@@ -79,16 +102,7 @@ func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, withStableAddress(err, remote)
 	}
-	conn = stableErrorConn{Conn: conn, remote: remote}
-	if settings == nil {
-		return d.limitResponseSize(&plainConn{Conn: conn, address: address}), nil
-	}
-	encryptedConn, err := d.handshakeTLS(ctx, conn, settings, address, host)
-	if err != nil {
-		_ = conn.Close()
-		return nil, err
-	}
-	return d.limitResponseSize(encryptedConn), nil
+	return &tcpConn{Conn: stableErrorConn{Conn: conn, remote: remote}, host: host, address: address, tls: settings}, nil
 }
 
 // handshakeTLS makes the TLS handshake on a connection to a host.

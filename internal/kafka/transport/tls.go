@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -42,6 +43,8 @@ type parsedTLS struct {
 	config *tls.Config
 	// caDescription and clientCertificateHint describe the trusted CAs and the client certificate in error messages.
 	caDescription, clientCertificateHint string
+	// clientLimit is the certificate with which the last of the client's chains expires, or nil if the client has none.
+	clientLimit *x509.Certificate
 }
 
 func parseTLS(t *security.TLS) (*parsedTLS, error) {
@@ -77,6 +80,9 @@ func (p *parsedTLS) setClientCertificates(keys []security.ClientKey) error {
 			return err
 		}
 		pairs = append(pairs, pair)
+		if limit := tlskeys.Limiting(tlskeys.ChainOf(pair), nil); p.clientLimit == nil || limit.NotAfter.After(p.clientLimit.NotAfter) {
+			p.clientLimit = limit
+		}
 		names = append(names, fmt.Sprintf("%q, issued by %q, valid until %s", pair.Leaf.Subject, pair.Leaf.Issuer, pair.Leaf.NotAfter.UTC().Format(time.RFC3339)))
 	}
 	p.config.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -136,6 +142,9 @@ func (p *parsedTLS) classifyHandshakeError(address string, timeout time.Duration
 		return fmt.Errorf("%w: %s did not answer the TLS handshake within %s; is its listener encrypted?", ErrUnreachable, address, timeout)
 	}
 	if verifyErr, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		if problem := describeInvalidDates(limitingCertificate(verifyErr.UnverifiedCertificates, p.settings)); problem != "" {
+			return fmt.Errorf("%w: the certificate of %s is not accepted: %s", ErrTLS, address, problem)
+		}
 		return fmt.Errorf("%w: the certificate of %s is not accepted: %w; %s",
 			ErrTLS, address, verifyErr.Err, p.formatCertificateAdvice(verifyErr))
 	}
@@ -172,7 +181,11 @@ func (p *parsedTLS) explainAlert(address string, err error) error {
 	if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "remote error" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s ended the connection: %w; %s", ErrTLS, address, err, p.clientCertificateHint)
+	hint := p.clientCertificateHint
+	if p.clientLimit != nil && describeInvalidDates(p.clientLimit) != "" {
+		hint = "this client's certificate " + describeInvalidDates(p.clientLimit)
+	}
+	return fmt.Errorf("%w: %s ended the connection: %w; %s", ErrTLS, address, err, hint)
 }
 
 // tlsConn is an encrypted connection that explains the broker's alerts.

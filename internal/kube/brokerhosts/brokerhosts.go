@@ -26,7 +26,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -110,7 +109,7 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 	port, encrypted := portForMigrationStage(port, brokerconfig.EncryptionOf(pod))
 	found := transport.Host{IP: pod.Status.PodIP, Port: port}
 	if encrypted {
-		found.TLS, err = h.certificates.currentTLSSettings(ctx)
+		found.TLS, err = h.readsFor(ctx, selector).tls()
 	}
 	return found, err
 }
@@ -149,21 +148,13 @@ func (h *Hosts) foreignAddressError() error {
 // listMatchingPods returns the pods that a host refers to, sorted by name. For an IP address that none of the Kafka's pods
 // has, it returns kafka.ErrForeignAddress.
 func (h *Hosts) listMatchingPods(ctx context.Context, selector podSelector) ([]corev1.Pod, error) {
-	opts := []client.ListOption{
-		client.InNamespace(h.kafka.Namespace),
-		client.MatchingLabels{apiv1.LabelCluster: h.kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka},
+	pods, err := h.readsFor(ctx, selector).pods()
+	if err != nil {
+		return nil, err
 	}
-	switch {
-	case selector.pod != "":
-		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("metadata.name", selector.pod)})
-	case selector.ip != "":
-		opts = append(opts, client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("status.podIP", selector.ip)})
-	}
-	var list corev1.PodList
-	if err := h.apiReader.List(ctx, &list, opts...); err != nil {
-		return nil, fmt.Errorf("listing the pods of Kafka %s: %w", h.kafka, err)
-	}
-	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !isReachable(&p) })
+	pods = slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool {
+		return !isReachable(&p) || cmp.Or(selector.pod, p.Name) != p.Name || cmp.Or(selector.ip, p.Status.PodIP) != p.Status.PodIP
+	})
 	if selector.ip != "" && len(pods) == 0 {
 		return nil, h.foreignAddressError()
 	}

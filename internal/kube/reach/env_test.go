@@ -46,6 +46,7 @@ type env struct {
 	mu sync.Mutex
 	// ca has signed the certificate in serverTLS.
 	ca          string
+	authority   *testkafka.Authority
 	serverTLS   *tls.Config
 	connections []net.Conn
 	// requests are the operator's requests to the API server, and apiErr fails them.
@@ -167,7 +168,7 @@ func (e *env) replaceCA() {
 	config, err := authority.Server(testkafka.Subject{Name: "broker", Hosts: []string{bootstrapHost, brokerHost}})
 	e.must(err)
 	e.mu.Lock()
-	e.ca, e.serverTLS = string(authority.CA()), config
+	e.authority, e.ca, e.serverTLS = authority, string(authority.CA()), config
 	e.mu.Unlock()
 	e.dropConnections()
 }

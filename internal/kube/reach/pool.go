@@ -94,7 +94,7 @@ func (p *Pool) ThroughNodes(name types.NamespacedName, brokers, controllers []st
 
 // reuseOrCreate returns kept, which may be nil, if it takes the route. Otherwise it replaces kept with a new client.
 func (p *Pool) reuseOrCreate(kept *Client, name types.NamespacedName, route Route, controllers []string) (*Client, error) {
-	if kept != nil && reflect.DeepEqual(kept.route, route) && slices.Equal(kept.controllers, controllers) {
+	if kept != nil && kept.takes(route, controllers) {
 		return kept, nil
 	}
 	kept.discard()
@@ -103,9 +103,7 @@ func (p *Pool) reuseOrCreate(kept *Client, name types.NamespacedName, route Rout
 	config.Controllers, config.Timeout, config.Observe = controllers, CallTimeout, p.Observer(name.Namespace, name.Name)
 	config.OnFailure = func(err error) {
 		c.hasFailed.Store(true)
-		if errors.Is(err, kafka.ErrTLS) {
-			p.Finder.noteFailedHandshake(name)
-		}
+		p.Finder.NoteFailure(name, err)
 	}
 	var err error
 	if c.Client, err = kafka.New(config); err != nil {
@@ -138,6 +136,44 @@ func (p *Pool) removeIdle(c *Client) bool {
 		delete(p.idle, c.name)
 	}
 	return true
+}
+
+func (c *Client) takes(route Route, controllers []string) bool {
+	return reflect.DeepEqual(c.route, route) && slices.Equal(c.controllers, controllers)
+}
+
+// TryNewConnections is that of kafka.Client. After a refusal, the next borrower finds the route again, because the credentials
+// or the CA may have been replaced. The open connections are kept unless that route differs.
+func (c *Client) TryNewConnections(ctx context.Context) (map[int32]error, error) {
+	results, err := c.Client.TryNewConnections(ctx)
+	for _, result := range results {
+		c.noteRefusal(result)
+	}
+	return results, err
+}
+
+// noteRefusal reports whether a new connection was refused, and then marks the route as outdated.
+func (c *Client) noteRefusal(err error) bool {
+	if !kafka.IsRefusal(err) {
+		return false
+	}
+	c.foundAt = time.Time{}
+	c.pool.Finder.NoteFailure(c.name, err)
+	return true
+}
+
+// IsBetterThan reports whether a borrower should keep c instead of changing to next. That is so if c works and next takes the
+// same route, or if Kafka refuses new connections of next. In the second case, it also returns the refusal.
+func (c *Client) IsBetterThan(ctx context.Context, next *Client) (bool, error) {
+	if !c.hasFailed.Load() && c.takes(next.route, next.controllers) {
+		return true, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout/4) // a broker that hangs must not hold up the borrower
+	defer cancel()
+	if err := next.TryNewConnection(ctx); next.noteRefusal(err) {
+		return true, kafka.Explain(err)
+	}
+	return false, nil
 }
 
 // Close gives the client back. The borrower must not use it afterward.

@@ -2,6 +2,7 @@ package reach
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,6 +20,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/adminlistener"
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
@@ -66,8 +68,11 @@ func (f *Finder) knownCAsOf(name types.NamespacedName) knownCAs {
 	return known
 }
 
-// noteFailedHandshake makes the next Find look for more CAs.
-func (f *Finder) noteFailedHandshake(name types.NamespacedName) {
+// NoteFailure takes the error of a connection to a Kafka. After a failed TLS handshake, the next Find looks for more CAs.
+func (f *Finder) NoteFailure(name types.NamespacedName, err error) {
+	if !errors.Is(err, kafka.ErrTLS) {
+		return
+	}
 	known := f.knownCAsOf(name)
 	known.areInsufficient = true
 	f.known.Set(name, known, forgetAfter)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sluice-kafka/sluice/internal/kube/reach"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
@@ -187,14 +188,23 @@ func (x *Executions) Of(holder string) *Execution {
 	return x.byHolder[holder]
 }
 
-// reconnect gives an execution a client with the current address, CA and credentials. If there is none, for example because the
-// Secret was deleted, the execution keeps its client, which may still be able to finish or stop the plan.
+// reconnect gives an execution a client with the current address, CA and credentials. If there is none that works, for example
+// because the Secret was deleted, the execution keeps its client, which may still be able to finish or stop the plan.
 func (x *Executions) reconnect(ctx context.Context, e *Execution) {
 	var kafka Kafka
-	if kafka, e.reconnectErr = x.env.Connect(ctx, e.cluster); e.reconnectErr == nil {
-		e.Client.Close()
-		e.Client.Kafka = kafka
+	if kafka, e.reconnectErr = x.env.Connect(ctx, e.cluster); e.reconnectErr != nil {
+		return
 	}
+	current, _ := e.Client.Kafka.(*reach.Client)
+	if next, _ := kafka.(*reach.Client); current != nil && next != nil {
+		var keeps bool
+		if keeps, e.reconnectErr = current.IsBetterThan(ctx, next); keeps {
+			next.Close()
+			return
+		}
+	}
+	e.Client.Close()
+	e.Client.Kafka = kafka
 }
 
 // End closes the client of a holder, and unlocks its cluster.

@@ -71,6 +71,9 @@ type history struct {
 	reportedEvents events.Once[driver.EventReason]
 	// isExported is true once the cluster has metrics.
 	isExported bool
+	// newClients is what new connections met at probedAt.
+	newClients health.NewClients
+	probedAt   time.Time
 
 	// The remaining fields save requests to the API server. record and facts are the two ConfigMaps as they were last read or
 	// written. record is nil if it has to be read again.
@@ -133,7 +136,7 @@ func (r *Reconciler) exportUntilChecked(k driver.Key, h *history) {
 
 func (r *Reconciler) observeAndPublish(ctx context.Context, resource *apiv1.Kafka, h *history, isWritable bool) (ctrl.Result, error) {
 	observedAt := r.env.Clock.Now()
-	cluster, findings := r.assessHealth(ctx, resource)
+	cluster, findings := r.assessHealth(ctx, resource, h)
 	if cluster != nil {
 		findings = append(findings, r.checkPlacement(ctx, resource, cluster, h)...)
 	}
@@ -157,7 +160,8 @@ func (r *Reconciler) observeAndPublish(ctx context.Context, resource *apiv1.Kafk
 		result.RequeueAfter = min(maxInterval, baseInterval+time.Duration(len(cluster.Partitions))*intervalPerPartition)
 	}
 	r.env.Metrics.HealthRecord(resource.Namespace, resource.Name, next, findings, cluster, r.env.Clock)
-	if cluster == nil && h.published.State == "" && !conditions.Ready(resource.Status.Conditions) {
+	lacksBrokers := cluster == nil || slices.ContainsFunc(findings, func(f health.Finding) bool { return f.Kind == health.OffsetsTopicNotCreatable })
+	if lacksBrokers && h.published.State == "" && !conditions.Ready(resource.Status.Conditions) {
 		return result, nil // a new cluster is starting
 	}
 	if eventType, message := describeChange(h.published, next); message != "" {
@@ -247,9 +251,9 @@ func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *h
 
 // assessHealth observes a cluster and returns it with its problems. If Kafka could not be observed, the cluster is nil and the only
 // finding says why.
-func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
+func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka, h *history) (*health.Cluster, []health.Finding) {
 	wasMoving := r.env.IsMoving(driver.ClusterOf(resource))
-	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
+	cluster, err := r.observe(ctx, resource, h)
 	if err != nil {
 		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.ShortErrorText(kafka.Explain(err))}}
 	}
@@ -268,7 +272,8 @@ func (r *Reconciler) assessHealth(ctx context.Context, resource *apiv1.Kafka) (*
 	return cluster, findings
 }
 
-func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Cluster, error) {
+func (r *Reconciler) observe(ctx context.Context, resource *apiv1.Kafka, h *history) (*health.Cluster, error) {
+	c := driver.ClusterOf(resource)
 	if c.ID == "" {
 		return nil, errors.New("the Kafka has lost its status.clusterId, by which Sluice recognizes the brokers")
 	}
@@ -288,6 +293,12 @@ func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Clu
 	cluster, err := health.Observe(ctx, healthClient)
 	if err != nil {
 		return nil, err
+	}
+	if prober, canProbe := admin.(health.Prober); canProbe {
+		if err := h.probe(ctx, prober, resource, r.env.Clock.Now()); err != nil {
+			return nil, err
+		}
+		cluster.NewClients = h.newClients
 	}
 	return cluster, c.CheckID(cluster.Registration.ClusterID)
 }
