@@ -290,6 +290,8 @@ const (
 	ReasonInvalidConfig    = "InvalidConfig"
 	// ReasonConfigHeldBack: a change of a config is not applied, because it would delete records of a protected topic.
 	ReasonConfigHeldBack = "ConfigHeldBack"
+	// ReasonNewConnectionsFail: credentials or a certificate keep Sluice from opening new connections to the topic's cluster.
+	ReasonNewConnectionsFail = "NewConnectionsFail"
 	// ReasonKafkaNotFound: the Kafka that LabelCluster names does not exist.
 	ReasonKafkaNotFound = "KafkaNotFound"
 	// ReasonUnmanagedConfig: the topic has configs that spec.config lacks, and the user has told Sluice to leave them

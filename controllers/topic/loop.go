@@ -228,6 +228,12 @@ func (l *loop) Connected() {
 	l.engineRunner.wake() // an earlier operator process may have left reassignments unfinished
 }
 
+// RefusalMessage is read by the reconciler, which puts it into the statuses.
+func (l *loop) RefusalMessage() string { return l.connection.RefusalMessage() }
+
+// RefusalChanged is called by the connection.
+func (l *loop) RefusalChanged() { l.resyncAll() }
+
 // OutageReported implements connection.Owner. Without finalizers, a KafkaTopic resource disappears from Kubernetes before its
 // topic is deleted from Kafka. For each topic that still awaits this deletion, OutageReported reports that the outage delays it.
 func (l *loop) OutageReported(ctx context.Context, message string) {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -55,8 +56,12 @@ type Connection struct {
 	pool  *Pool
 	owner Owner
 	// lender has the current Kafka clients, and keeps replaced clients open until the batches that use them have ended.
-	lender clientLender
-	outage outage
+	lender  clientLender
+	outage  outage
+	refusal refusal
+	// areClientsRefused is set if Kafka refused the last new connection of the current clients. Check tried one at probedAt.
+	areClientsRefused atomic.Bool
+	probedAt          time.Time
 	// connectedWith has the settings of the current clients. Only Check uses it.
 	connectedWith  Cluster
 	reportedEvents events.Once[problemKind]

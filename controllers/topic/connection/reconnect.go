@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -70,8 +71,11 @@ func (c *Connection) waitForNextCheck(ctx context.Context, stop <-chan struct{},
 func (c *Connection) Check(ctx context.Context) error {
 	err := c.connectIfNeeded(ctx)
 	if err != nil && ctx.Err() == nil {
+		c.noteFailure(err)
 		c.reportConnectFailure(ctx, err)
 	}
+	err = cmp.Or(err, c.probe(ctx))
+	c.trackRefusal(err)
 	return err
 }
 
@@ -95,7 +99,8 @@ func (c *Connection) connectIfNeeded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.connectedWith = cluster
+	c.connectedWith, c.probedAt = cluster, c.pool.Clock.Now()
+	c.areClientsRefused.Store(false)
 	c.reportedEvents.Forget(connectionBlocked)
 	// The next two calls are notifications. The first records that Kafka has answered, which ends an outage. The second tells
 	// the reconcile loop, which owns the connection, that there are new clients.
@@ -143,6 +148,9 @@ func (c *Connection) reachesAnotherCluster(ctx context.Context) bool {
 	borrowed := c.Lease()
 	borrowed.Release()
 	id, err := borrowed.Admin.ClusterID(ctx)
+	if kafka.IsRefusal(err) {
+		c.probedAt = time.Time{}
+	}
 	return err == nil && id != c.pool.clusterIDs.lastClusterID(c) || errors.Is(err, kafka.ErrForeignAddress)
 }
 

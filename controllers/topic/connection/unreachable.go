@@ -20,6 +20,8 @@ type outage struct {
 	since       time.Time // zero while the cluster answers
 	lastFailure time.Time // time of the latest unanswered call
 	reported    bool
+	// cause is the last error before the outage was reported.
+	cause string
 }
 
 // maxGapWithinOutage is the longest gap between two failed calls that still count as the same outage. It is longer than the
@@ -42,7 +44,7 @@ func (c *Connection) Answered(ctx context.Context) {
 	o := &c.outage
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c.pool.Metrics.Reachable(c.ID, true)
+	c.pool.Metrics.Reachable(c.ID, !c.areClientsRefused.Load())
 	if o.since.IsZero() {
 		return
 	}
@@ -59,7 +61,8 @@ func (c *Connection) Answered(ctx context.Context) {
 // handshake failed, or a broker advertised an address outside the Kafka's own pods, it also triggers a check of the connection, which
 // reads the Secrets and settings again.
 func (c *Connection) Unanswered(ctx context.Context, err error) time.Duration {
-	if errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrTLS) || errors.Is(err, kafka.ErrForeignAddress) {
+	if kafka.IsRefusal(err) || errors.Is(err, kafka.ErrForeignAddress) {
+		c.noteFailure(err)
 		c.Recheck()
 	}
 	return c.reportOutage(ctx, err)
@@ -77,6 +80,9 @@ func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration 
 	duration := now.Sub(o.since)
 	isLongOutage := duration >= c.pool.UnreachableAfter
 	needsEvent := isLongOutage && !o.reported && !blocked
+	if isNewOutage || !o.reported {
+		o.cause = causeOf(err)
+	}
 	o.reported = o.reported || needsEvent
 	o.mu.Unlock()
 
@@ -94,21 +100,27 @@ func (c *Connection) reportOutage(ctx context.Context, err error) time.Duration 
 	}
 	if needsEvent {
 		message := c.UnreachableMessage()
-		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, "KafkaUnreachable", "Reconcile", "%s: %v", message, err)
+		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, "KafkaUnreachable", "Reconcile", "%s", message)
 		c.owner.OutageReported(ctx, message)
 	}
 	return duration
 }
 
-// UnreachableMessage explains why the topics are not being reconciled. The text stays the same throughout an outage.
+// UnreachableMessage explains why the topics are not being reconciled. The text changes only with the kind of cause.
 func (c *Connection) UnreachableMessage() string {
 	if blocker, ok := c.problemThatPreventsConnecting(); ok {
 		return fmt.Sprintf("the topics of the Kafka cluster %s are not reconciled: %s", c.ID, blocker.Message)
 	}
+	if message := c.RefusalMessage(); message != "" {
+		return message
+	}
+	c.outage.mu.Lock()
+	cause := c.outage.cause
+	c.outage.mu.Unlock()
 	addresses := ""
 	if servers := c.lastServers(); len(servers) > 0 {
 		addresses = " (" + strings.Join(servers, ",") + ")"
 	}
 	return fmt.Sprintf("the Kafka cluster %s%s has not answered for more than %s. Sluice keeps trying: "+
-		"check that the brokers run and can be reached from the operator", c.ID, addresses, c.pool.UnreachableAfter)
+		"check that the brokers run and can be reached from the operator. The error was: %s", c.ID, addresses, c.pool.UnreachableAfter, cause)
 }

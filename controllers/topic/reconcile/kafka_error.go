@@ -48,11 +48,15 @@ func (w *workItem) topicDiffersFromSpec() bool {
 }
 
 // MarkUnready is called during a long outage of a Kafka cluster. It sets Ready=False with the given message on the resources
-// that need a call to Kafka. Invalid resources, and resources that are ready at their current generation, keep their statuses.
+// that need a call to Kafka. Invalid resources keep their statuses, and resources that are ready at their current generation stay ready.
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heartbeat *batch.Heartbeat, message string) {
 	state := r.newReconciliation(slices.Values(r.index.All()), cluster, heartbeat)
 	for _, w := range state.items {
-		if state.needsKafka(w) && !topicplan.ReadyAtCurrentGeneration(w.topic) {
+		switch {
+		case !state.needsKafka(w):
+		case topicplan.ReadyAtCurrentGeneration(w.topic):
+			w.setStatus(w.topic.Status) // writeStatuses may add a warning
+		default:
 			s := topicplan.WaitingStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: message}, state.now)
 			w.setStatus(s)
 		}

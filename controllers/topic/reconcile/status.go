@@ -107,9 +107,17 @@ func (r *reconciliation) statusInput(w *workItem) topicplan.StatusInput {
 // writeStatuses writes the statuses that changed. It neither compares nor writes the optional fields that the installed CRD
 // lacks.
 func (r *reconciliation) writeStatuses(ctx context.Context) {
+	var refusal string
+	if monitor, tracksRefusals := r.monitor.(interface{ RefusalMessage() string }); tracksRefusals {
+		refusal = monitor.RefusalMessage()
+	}
 	var items []*workItem
 	for _, w := range r.items {
-		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
+		if w.status == nil {
+			continue
+		}
+		w.status.Conditions = topicplan.WithRefusal(w.topic, w.status.Conditions, refusal, r.now)
+		if !topicplan.SameStatus(w.topic.Status, *w.status, r.statusFieldsInCRD) {
 			items = append(items, w)
 		}
 	}

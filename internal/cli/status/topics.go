@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -15,6 +16,7 @@ func (c *cluster) addTopics(r *ClusterReport) {
 		return
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
+	c.addRefusal(r)
 	var pending []Item
 	// If the Kafka does not exist, its KafkaTopics are either mislabeled or belong to an external cluster, which has no Kafka
 	// resource. The operator writes a status for the topics of an external cluster. So if no topic has such a status
@@ -63,6 +65,18 @@ func (c *cluster) addTopics(r *ClusterReport) {
 	r.Topics.NotReady = append(r.Topics.NotReady, pending...)
 }
 
+// addRefusal shows once why the topic controller cannot connect, which every KafkaTopic of the cluster reports.
+func (c *cluster) addRefusal(r *ClusterReport) {
+	for _, t := range c.topics {
+		if i := slices.IndexFunc(t.Status.Conditions, topicplan.IsRefusal); i >= 0 {
+			item := itemFromCondition(t.Status.Conditions[i])
+			item.isRedundant = slices.ContainsFunc(r.Health.Problems, func(p Item) bool { return p.Reason == item.Reason })
+			r.Warnings = append(r.Warnings, item)
+			return
+		}
+	}
+}
+
 // addReplicasChange adds a running or waiting change of a topic's replication factor to the report. change may be nil.
 func addReplicasChange(r *ClusterReport, object string, change *apiv1.ReplicasChange) {
 	if change == nil {
@@ -87,6 +101,9 @@ func (c *cluster) stepsForFailedTopic(t *apiv1.KafkaTopic, reason string) []Step
 		return []Step{c.step("To leave the topic to the other resource, so that this one can be deleted safely:",
 			"annotate", "kafkatopic", t.Name, apiv1.AnnotationManaged+"=false", "--overwrite")}
 	case apiv1.ReasonKafkaError:
+		if slices.ContainsFunc(t.Status.Conditions, topicplan.IsRefusal) && !conditions.HasFault(t.Status.Conditions) {
+			return nil // the spec is not the cause
+		}
 		return []Step{c.step("Compare its spec with Kafka's answer:", "describe", "kafkatopic", t.Name)}
 	case apiv1.ReasonNotSupported, apiv1.ReasonInvalidConfig, apiv1.ReasonConfigHeldBack, apiv1.ReasonInternalError, apiv1.ReasonKafkaNotFound:
 		return []Step{c.step("Correct its manifest, or edit the KafkaTopic directly:", "edit", "kafkatopic", t.Name)}

@@ -86,6 +86,22 @@ func WaitingStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTop
 	return ReconciledStatus(t, StatusInput{PersistentWarnings: PersistentWarnings(t, now), Waiting: true}, []Problem{p}, nil, now)
 }
 
+// WithRefusal returns the next conditions of a resource, with the warning NewConnectionsFail if message is set, and otherwise
+// without it. Paused and unmanaged resources need no connection, and get no warning.
+func WithRefusal(t *apiv1.KafkaTopic, next []apiv1.Condition, message string, now time.Time) []apiv1.Condition {
+	if slices.ContainsFunc(next, IsRefusal) {
+		next = slices.DeleteFunc(slices.Clone(next), IsRefusal)
+	}
+	if message == "" || len(next) == 0 || next[0].Type != apiv1.ConditionReady {
+		return next
+	}
+	warning := []apiv1.Condition{conditions.True(apiv1.ConditionWarning, apiv1.ReasonNewConnectionsFail, message)}
+	return slices.Concat(next, conditions.SetTransitionTimes(t.Status.Conditions, warning, conditions.ByReason, now))
+}
+
+// IsRefusal reports whether a condition is the warning of WithRefusal.
+func IsRefusal(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonNewConnectionsFail }
+
 // UnmanagedStatus returns the status of an unmanaged resource. It keeps the topic's name and ID, so that the topic can be
 // deleted if the resource is managed again. Both are cleared if the resource now names another topic.
 func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus {
