@@ -37,7 +37,8 @@ type onCall struct {
 //
 // Real brokers cannot be made to show UnknownDiskUsage, UnknownQuorum or StaleMetadata at will, so only simulated ones do.
 // TestRemedyForMinISRPrintedByTheCheckCommandWorksOnKafka3 has the kind that needs Kafka 3, and gate_search_test.go has
-// ControllersReplaced, which needs a dynamic quorum. Only mocks of hosted services show NotRevealed.
+// ControllersReplaced, which needs a dynamic quorum. Only mocks of hosted services show NotRevealed. new_clients_test.go has
+// the kinds about certificates and the offsets topic.
 func TestRemediesPrintedByTheCheckCommandResolveItsFindings(t *testing.T) {
 	suite.Declare(t, suite.Nightly, suite.Health)
 	t.Parallel()
