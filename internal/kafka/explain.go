@@ -66,7 +66,7 @@ func (e *requestError) explain() string {
 	}
 	cause := strings.TrimPrefix(e.cause.Error(), ErrUnreachable.Error()+": ")
 	cause = strings.NewReplacer(
-		" (EOF)", "", "unexpected EOF", connectionClosedMessage, "EOF", connectionClosedMessage,
+		"unable to dial: ", "", " (EOF)", "", "unexpected EOF", connectionClosedMessage, "EOF", connectionClosedMessage,
 	).Replace(cause)
 	return fmt.Sprintf("cannot connect to %s: %s", e.target, cause)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 	corev1apply "k8s.io/client-go/applyconfigurations/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -42,6 +43,17 @@ type clientScene struct {
 	admin     *kadm.Client
 	authority *testkafka.Authority
 	secret    map[string][]byte
+}
+
+func startOperatorForClientScenes(t *testing.T) (*harness.Installation, *harness.Operator) {
+	cp := controlPlane(t, harness.ControlPlaneOptions{})
+	installPodSets(t, cp)
+	in, err := cp.InstallChart(t.Context(), os.Stderr, map[string]any{"topics": map[string]any{"credentials": map[string]any{"anySecret": true}}})
+	succeeds(t, err)
+	operator, err := in.StartOperator(t.Context())
+	succeeds(t, err)
+	t.Cleanup(operator.Kill)
+	return in, operator
 }
 
 func (c clientCase) listener() testkafka.Listener {
@@ -84,7 +96,12 @@ func (s *clientScene) create() {
 		{Name: "plain", Port: portOf(s.kafka.Bootstrap()[0]), Type: apiv1.ListenerInternal},
 		{Name: "tls", Port: portOf(s.address()), Type: apiv1.ListenerInternal, TLS: true, Authentication: &apiextensionsv1.JSON{Raw: []byte(authentication)}},
 	}
+	if !s.noGroups {
+		succeeds(s.t, json.Unmarshal([]byte(`{"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1,
+			"transaction.state.log.min.isr": 1}`), &k.Spec.Kafka.Config))
+	}
 	s.await(patience, "the Kafka is admitted", func(ctx context.Context) error { return s.in.Client.Create(ctx, k) })
+	s.createPool()
 	succeeds(s.t, harness.EditStatus(ctx, s.in.Client, k, func() {
 		k.Status.ClusterID, k.Status.ObservedGeneration = metadata.Cluster, k.Generation
 		k.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}
@@ -101,6 +118,25 @@ func (s *clientScene) create() {
 		}
 		return fmt.Errorf("its status is %+v", topic.Status)
 	})
+}
+
+func (s *clientScene) createPool() {
+	ctx, labels := s.t.Context(), map[string]string{apiv1.LabelCluster: s.name, apiv1.LabelKind: apiv1.KindKafka, apiv1.LabelComponentType: apiv1.ComponentKafka}
+	pool := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: s.name, Name: "brokers", Labels: map[string]string{apiv1.LabelCluster: s.name}}}
+	succeeds(s.t, json.Unmarshal(fmt.Appendf(nil, `{"replicas": %d, "roles": ["broker", "controller"],
+		"storage": {"type": "persistent-claim", "size": "10Gi"}}`, len(s.kafka.Brokers())), &pool.Spec))
+	succeeds(s.t, s.in.Client.Create(ctx, pool))
+	succeeds(s.t, harness.EditStatus(ctx, s.in.Client, pool, func() {
+		pool.Status.ObservedGeneration, pool.Status.Roles, pool.Status.NodeIDs = pool.Generation, pool.Spec.Roles, nil
+		for _, id := range s.kafka.Brokers() {
+			pool.Status.NodeIDs = append(pool.Status.NodeIDs, int64(id))
+		}
+	}))
+	set := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": apiv1.GroupStrimziPodSet + "/v1", "kind": "StrimziPodSet", "metadata": map[string]any{"namespace": s.name, "name": s.name + "-brokers"},
+	}}
+	set.SetLabels(labels)
+	succeeds(s.t, s.in.Client.Create(ctx, set))
 }
 
 func (s *clientScene) writeSecret(name string, data map[string][]byte) {

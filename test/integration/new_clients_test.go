@@ -15,7 +15,6 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cli/status"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
-	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/suite"
@@ -103,13 +102,7 @@ func TestStatusNamesTheCauseWheneverANewClientFails(t *testing.T) {
 		return kafkatest.Start(t, options)
 	}
 	clusters := map[bool]*testkafka.Cluster{false: start(false, "1"), true: start(true, "3")}
-	cp := controlPlane(t, harness.ControlPlaneOptions{})
-	installPodSets(t, cp)
-	in, err := cp.InstallChart(t.Context(), os.Stderr, map[string]any{"topics": map[string]any{"credentials": map[string]any{"anySecret": true}}})
-	succeeds(t, err)
-	operator, err := in.StartOperator(t.Context())
-	succeeds(t, err)
-	t.Cleanup(operator.Kill)
+	in, operator := startOperatorForClientScenes(t)
 	var cases sync.WaitGroup
 	for _, c := range clientCases() {
 		cases.Go(func() {

@@ -3,7 +3,6 @@ package connection
 import (
 	"context"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"sync"
@@ -83,7 +82,7 @@ func (c *Connection) trackRefusal(err error) {
 	case r.since.IsZero():
 		r.since = c.pool.Clock.Now()
 	case c.pool.Clock.Since(r.since) >= refusalGrace:
-		r.message = keepIfAlike(r.message, fmt.Sprintf("Sluice cannot open new connections to the Kafka cluster %s: %s", c.ID, causeOf(err)))
+		r.message = keepIfAlike(r.message, "Sluice's new connections fail: "+causeOf(err))
 	}
 	message := r.message
 	r.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -70,7 +71,9 @@ func (c *cluster) addRefusal(r *ClusterReport) {
 	for _, t := range c.topics {
 		if i := slices.IndexFunc(t.Status.Conditions, topicplan.IsRefusal); i >= 0 {
 			item := itemFromCondition(t.Status.Conditions[i])
-			item.isRedundant = slices.ContainsFunc(r.Health.Problems, func(p Item) bool { return p.Reason == item.Reason })
+			item.isRedundant = slices.ContainsFunc(r.Health.Problems, func(p Item) bool {
+				return p.Reason == item.Reason || p.Reason == string(health.NotObserved)
+			})
 			r.Warnings = append(r.Warnings, item)
 			return
 		}
