@@ -20,7 +20,7 @@ import (
 
 // TestAutoRebalanceMovesReplicasWhenAClusterIsScaled scales a cluster under load and moves no replicas by hand.
 func TestAutoRebalanceMovesReplicasWhenAClusterIsScaled(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Scaling)
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	scalesByItself(t, kafka.DefaultVersion)
 }
 
@@ -101,7 +101,6 @@ func (c *cluster) threeToFour() {
 // backInTheMiddle adds a broker, and removes it and another one while it is being
 // filled.
 func (c *cluster) backInTheMiddle() {
-	suite.Scene(c.t, suite.Nightly)
 	since, before, factors := c.ledger(), c.running(), c.factors()
 	c.slowly()
 	c.scale("brokers", 5)
@@ -119,7 +118,6 @@ func (c *cluster) backInTheMiddle() {
 
 // twoPools removes brokers of two pools: one plan empties all of them.
 func (c *cluster) twoPools() {
-	suite.Scene(c.t, suite.Nightly)
 	c.scale("brokers", 4)
 	c.await(3*time.Minute, c.nodeIDsAre("brokers", 0, 1, 2, 3))
 	create(c.t, c.client, newPool("others", 1, apiv1.RoleBroker))

@@ -13,7 +13,7 @@ import (
 
 // TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers cancels a scale-down while replicas are moving.
 func TestCancelingAScaleDownStopsTheDrainAndUncordonsTheBrokers(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Scaling)
+	suite.Declare(t, suite.Nightly, suite.Scaling)
 	c := startCluster(t, clusterOptions{brokers: 5})
 	c.createTopic("orders", 10, 3)
 	c.createTopic("bulk", 2, 2)

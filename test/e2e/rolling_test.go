@@ -20,13 +20,10 @@ import (
 
 // TestRollingRestartsUnderLoadStopOneNodeAtATime restarts the nodes of a cluster for several reasons, under load.
 func TestRollingRestartsUnderLoadStopOneNodeAtATime(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Clusters)
+	suite.Declare(t, suite.Nightly, suite.Clusters)
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	c.scene("a static option changes", underLoad("orders", (*cluster).staticOption))
-	c.scene("templated volumes change", func(c *cluster) {
-		suite.Scene(c.t, suite.Nightly)
-		underLoad("invoices", (*cluster).templatedVolumes)(c)
-	})
+	c.scene("templated volumes change", underLoad("invoices", (*cluster).templatedVolumes))
 }
 
 // underLoad runs a scene while records of a new topic are written and read, and fails

@@ -189,7 +189,7 @@ func TestCertManagerRenewsTheWebhookCertificateUnderLoadWithoutARefusedRequest(t
 // A company's own CA stays the same when the serving certificate is renewed,
 // and is replaced itself some day.
 func TestCertManagerIssuesAndRenewsWebhookAndKafkaCertificatesFromACompanyCA(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Operator)
+	suite.Declare(t, suite.Nightly, suite.Operator)
 	t.Parallel()
 	cp := certManagerControlPlane(t)
 	companyCA(t, cp)

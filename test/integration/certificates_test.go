@@ -344,7 +344,7 @@ func (l *load) connect(ctx context.Context, r *replicas, port int) {
 }
 
 func TestWebhookCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Operator, suite.Heavy)
+	suite.Declare(t, suite.Nightly, suite.Operator, suite.Heavy)
 	r := startReplicas(t, map[string]any{"certificates": shortRotation})
 	first := r.settled(t, "")
 

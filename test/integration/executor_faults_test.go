@@ -23,7 +23,7 @@ import (
 
 // TestDrainHandlesDeletedTopicsAndBrokerFailures drains one of four brokers while things go wrong.
 func TestDrainHandlesDeletedTopicsAndBrokerFailures(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Rebalance)
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 4})
 	r := startMovedOn(t, cluster)

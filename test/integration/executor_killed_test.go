@@ -32,11 +32,8 @@ import (
 // TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite drains one broker and then the other, again and again. Each time, the
 // executor is killed at a different write, either before the write reaches Kafka, or after it took effect but before the response
 // arrives. A new executor continues from the state in Kafka, and must move nothing twice.
-//
-// Below the nightly level, every third request of a kind is tried, the first one
-// included.
 func TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Rebalance)
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	t.Parallel()
 	k := startKilled(t)
 	load, err := traffic.Start(k.cluster.Bootstrap(), "orders")
@@ -49,9 +46,6 @@ func TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite(t *testing.T) {
 	}
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		for nth := 1; nth <= kinds[kind]; nth++ {
-			if nth%3 != 1 && !suite.Reaches(suite.Nightly) {
-				continue
-			}
 			for _, fate := range []gate.Fate{gate.Lose, gate.Mute} {
 				t.Run(fmt.Sprintf("%s %d is %s", kind, nth, fate), func(t *testing.T) { k.round(t, kind, nth, fate) })
 			}

@@ -26,7 +26,7 @@ import (
 // TestDrainingMovesReplicasOrLeadershipOffARealBroker has the executor and the command drain a broker of the same Kafka, one
 // after the other.
 func TestDrainingMovesReplicasOrLeadershipOffARealBroker(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Rebalance)
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	t.Parallel()
 	r := startMoved(t, "")
 	t.Run("by the executor", r.executorDrains)
@@ -66,14 +66,11 @@ func (r *moved) deleteAllTopics(t *testing.T) {
 
 // executorDrains drains a real broker, and stops a run half-way.
 //
-// How long the drain takes is logged beside the time that no order of moves can beat. At the nightly level, the drain
-// is three times as large, so that the fixed cost of a run hardly counts.
+// How long the drain takes is logged beside the time that no order of moves can beat. The drain is so large that
+// the fixed cost of a run hardly counts.
 func (r *moved) executorDrains(t *testing.T) {
 	const partitions = 9
-	size := 16 << 20
-	if suite.Reaches(suite.Nightly) {
-		size *= 3
-	}
+	size := 48 << 20
 	var lists [][]int32
 	for id := range int32(partitions) {
 		lists = append(lists, []int32{id % 3, (id + 1) % 3})

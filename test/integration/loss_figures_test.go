@@ -30,7 +30,7 @@ import (
 // TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete compares what `sluice validate --bootstrap-server`
 // predicts with what real brokers delete.
 func TestDataLossPredictedByValidateMatchesWhatRealBrokersDelete(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Protection)
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers: 2,

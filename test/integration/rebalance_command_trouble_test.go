@@ -36,7 +36,7 @@ const (
 // TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka runs the binary where a rebalance could claim too much, never end, or
 // leave something behind.
 func TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Rebalance, suite.StartsFirst)
+	suite.Declare(t, suite.Nightly, suite.Rebalance, suite.StartsFirst)
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers:   4,

@@ -25,7 +25,7 @@ import (
 
 // The steps share a cluster of three brokers, the first two on one rack.
 func TestReplicationFactorsAreRaisedAndLoweredOnRealKafka(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Rebalance)
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
 	t.Parallel()
 	for _, version := range kafka.SelectedVersions() {
 		t.Run(version, func(t *testing.T) {

@@ -30,7 +30,7 @@ import (
 // TestTopicControllerHandlesPermissionsLimitsAndExternalChanges covers everything but the normal lifecycle of topics. Its
 // subtests run in order, and share one API server and one Kafka for each version.
 func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Topics, suite.StartsFirst)
+	suite.Declare(t, suite.Nightly, suite.Topics, suite.StartsFirst)
 	t.Parallel()
 	tests := []struct {
 		name   string

@@ -18,7 +18,7 @@ import (
 // Nothing can be created in a terminating namespace, not even Events, but the finalizers must still be removed, whatever happened
 // to Kafka. The subtests run in order, and share one API server and one Kafka.
 func TestDeletingANamespaceDeletesItsTopics(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Topics)
+	suite.Declare(t, suite.Nightly, suite.Topics)
 	t.Parallel()
 	const n = 100
 	in, cluster := topicParts(t, harness.ControlPlaneOptions{ControllerManager: true}, "up", "kept", "forgood")

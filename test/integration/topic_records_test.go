@@ -49,7 +49,7 @@ const (
 // wrong change would delete. Results are read from Kafka: two brokers with ACLs, a policy and tiered storage, which create topics
 // for producers and check the retention twice a second.
 func TestTopicsLoseNoRecordsWhenKafkaTopicsAreAddedRestoredOrBadlyEdited(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Protection)
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	t.Parallel()
 	stage := newStage(t)
 	// Each of these would delete the records of the topic, if only its configs were applied.

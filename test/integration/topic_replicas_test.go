@@ -23,7 +23,7 @@ import (
 )
 
 func TestTopicChangesCompleteDespiteACrashOrBrokerRestarts(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Topics)
+	suite.Declare(t, suite.Nightly, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Brokers: 3}, []topicTest{
 		{name: "copied", run: factorsChangeDespiteACrash},

@@ -19,7 +19,7 @@ const sequencesAtOnce = 5
 // TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker plays the search of test/sequences with a real API server, the
 // chart's webhooks and a real broker. After a handover, the model of Strimzi's Topic Operator works on them.
 func TestProtectedTopicLosesNoRecordsOnARealAPIServerAndBroker(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Protection)
+	suite.Declare(t, suite.Nightly, suite.Protection)
 	t.Parallel()
 	search(t, newSearchStage(t, ""), suite.Rounds(t, 20, 100), sequences.Sluice, sequences.Sluice, sequences.External, sequences.Sluice)
 }

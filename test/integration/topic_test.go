@@ -40,7 +40,7 @@ func TestTopicsInKafkaFollowTheirKafkaTopicResources(t *testing.T) {
 }
 
 func TestTopicsAreCreatedAndDeletedDespiteOutagesAndCrashes(t *testing.T) {
-	suite.Declare(t, suite.Long, suite.Topics)
+	suite.Declare(t, suite.Nightly, suite.Topics)
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		// This test restarts Kafka, which is quick while Kafka has no topics.
