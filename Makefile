@@ -223,7 +223,7 @@ $(TEST_TARGETS): $(GOTESTSUM)
 	  $(if $(RACE),-race) $(if $(RESUME),-resume) $(if $(LIST),-list)
 
 # The release that the tests upgrade from, which is the last one. It is built like the image, whose compiled libraries it shares.
-UPGRADE_FROM ?= cba9ef12
+UPGRADE_FROM ?= acc723ec
 .PHONY: previous bin/node
 previous:
 	@rm -rf out/previous && mkdir -p out/previous/source

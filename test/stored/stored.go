@@ -25,6 +25,7 @@ const (
 	Third  Release = "e3a5ccdb" // 0.2.0
 	Fourth Release = "6336a551" // 0.3.0
 	Fifth  Release = "cba9ef12" // 0.4.0
+	Sixth  Release = "acc723ec" // 0.5.0
 )
 
 //go:embed testdata

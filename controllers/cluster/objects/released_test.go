@@ -340,6 +340,7 @@ func TestControllerRevisionsOfEarlierReleasesAreDecodedCompletely(t *testing.T) 
 		{stored.Second, "cluster.jsonl"}, {stored.Second, "plain-cluster.jsonl"},
 		{stored.Fourth, "external-tls-cluster.jsonl"}, {stored.Fourth, "node-port-cluster.jsonl"},
 		{stored.Fifth, "node-port-cluster.jsonl"}, {stored.Fifth, "load-balancer-cluster.jsonl"},
+		{stored.Sixth, "plain-cluster.jsonl"},
 	} {
 		pods := stored.Objects[corev1.Pod](t, from.release, from.file)
 		for _, r := range stored.Objects[appsv1.ControllerRevision](t, from.release, from.file) {
@@ -352,5 +353,14 @@ func TestControllerRevisionsOfEarlierReleasesAreDecodedCompletely(t *testing.T) 
 				t.Errorf("no pod finds its ControllerRevision %s", r.Name)
 			}
 		}
+	}
+}
+
+func TestSluiceUpgradeChangesNothingInAClusterWithTheDefaultSpreading(t *testing.T) {
+	t.Parallel()
+	s := readReleased(t, stored.Sixth, "plain-cluster.jsonl")
+	p, changes := decideReleased(t, s)
+	if p.NeedsRestart(s) || changes.Any() {
+		t.Errorf("nodes restart: %+v; changes: %+v", p.NodesToRoll(s, time.Time{}), changes)
 	}
 }

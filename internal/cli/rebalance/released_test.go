@@ -122,3 +122,21 @@ func TestReplicationFactorChangeStartedByAnOlderSluiceVersionCanBeFinishedAndRol
 	w.ends(executing(rollback), nil)
 	w.hasAssignment("orders", before...)
 }
+
+// When the release stopped this run, broker 0 had a throttle rate, which has been removed since.
+func TestRunThatAnOlderSluiceVersionStoppedCleanlyDoesNotRestoreItsThrottlesAgain(t *testing.T) {
+	for name, finish := range map[string]func(*world){
+		"resumed": func(w *world) { w.ends(removal(2), nil, "Continuing", emptied) },
+		"ended":   func(w *world) { w.writesNothing(func() { w.ends(stop, nil) }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			if err := os.WriteFile(w.file, stored.Sixth.File(t, "stopped.plan"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			finish(w)
+			w.throttled()
+			w.hasPlan(false)
+		})
+	}
+}

@@ -33,7 +33,7 @@ var healthy = map[string]string{
 	"namespace": `{apiVersion: v1, kind: Namespace, metadata: {name: kafka, namespace: ""}}`,
 	"deployment": `{apiVersion: apps/v1, kind: Deployment,
 		metadata: {name: sluice, namespace: sluice, labels: {app.kubernetes.io/name: sluice}, annotations: {sluice.dev/reports-health: "true"}},
-		spec: {replicas: 2, selector: {}, template: {spec: {containers: [{image: "registry:5000/sluice:0.5.0", args: [operator, "--controllers=topic,rebalance"]}]}}}}`,
+		spec: {replicas: 2, selector: {}, template: {spec: {containers: [{image: "registry:5000/sluice:0.6.0", args: [operator, "--controllers=topic,rebalance"]}]}}}}`,
 	"lease": `{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: sluice-leader, namespace: sluice},
 		spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: "2026-01-01T11:59:58.000000Z"}}`,
 	"validating": `{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: sluice, namespace: ""},

@@ -75,3 +75,17 @@ func TestDisksRacksAndExpiryOfOlderOperatorVersionsAreDecodedCompletely(t *testi
 		})
 	}
 }
+
+func TestLastKnownReplicasOfAnOlderOperatorVersionAreDecodedCompletely(t *testing.T) {
+	at := time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC)
+	want := facts.Cluster{
+		ObservedAt: at, HighestFactor: &facts.TopicFactor{Topic: "orders", Factor: 2, UnobservedSince: &at},
+		Brokers: []facts.Broker{{ID: 0}, {ID: 1, UnobservedVolumes: []facts.Volume{{ID: 1, Replicas: 7, UnobservedSince: &at}}}},
+	}
+	cm := stored.Objects[corev1.ConfigMap](t, stored.Sixth, "facts.jsonl")[0]
+	got, err := facts.Decode(cm)
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("%v (-want +got):\n%s", err, diff)
+	}
+	stored.WantKept(t, []byte(cm.Data[facts.Key]), got)
+}

@@ -61,3 +61,17 @@ func TestQuorumProblemsRecordedByAnOlderOperatorVersionAreParsedCompletely(t *te
 		})
 	}
 }
+
+func TestHealthRecordedByAnOlderOperatorVersionExpiresAfterItsTimeOfObservation(t *testing.T) {
+	cm := stored.Objects[corev1.ConfigMap](t, stored.Sixth, "health.jsonl")[0]
+	got, err := health.ParseRecord(cm.Data)
+	if err != nil || got.State != health.Degraded || got.ObservedAt.Format(time.RFC3339) != cm.Data["observedAt"] {
+		t.Fatalf("got %+v, %v", got, err)
+	}
+	if end := got.ObservedAt.Add(health.MaxAge); got.IsOutdated(end) || !got.IsOutdated(end.Add(time.Second)) {
+		t.Errorf("the record does not expire at %s", end)
+	}
+	if diff := cmp.Diff(cm.Data, got.Data(nil)); diff != "" {
+		t.Errorf("(-stored +written again):\n%s", diff)
+	}
+}
