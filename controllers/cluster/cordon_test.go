@@ -293,3 +293,72 @@ func TestCordonIsDelayedUntilTheBrokerIsDemoted(t *testing.T) {
 		})
 	}
 }
+
+// wantCordons checks the cordons of the first brokers, in Kafka and in their config files.
+func (e *env) wantCordons(want ...bool) {
+	e.t.Helper()
+	for id, cordoned := range want {
+		if inKafka, inFile := e.kafka.Cordoned(int32(id)), e.cordonInFile(id); inKafka != cordoned || inFile != cordoned {
+			e.t.Errorf("broker %d: cordoned in Kafka %v, in its file %v; want %v", id, inKafka, inFile, cordoned)
+		}
+	}
+}
+
+func TestLastBrokersAreCordonedOnlyOnceTheirReplacementsRun(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*env){
+		"scaled to zero": func(e *env) { e.scale("brokers", 0) },
+		"deleted":        func(e *env) { e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers"))) },
+		"without the broker role": func(e *env) {
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Roles = []string{apiv1.RoleController} })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := running(t, 2)
+			if name == "without the broker role" {
+				e = newEnv(t, newKafka(), newPool("brokers", 2, apiv1.RoleBroker, apiv1.RoleController))
+				e.until("the cluster is ready", e.isReady)
+			}
+			e.spread(2)
+			remove(e)
+			e.turns(3)
+			e.quiet()
+			e.wantCordons(false, false)
+			if message, _ := e.condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck); !strings.Contains(message, "no other broker") {
+				t.Errorf("the status does not say why:\n%s", e.describe())
+			}
+			e.busy = func(pod string) bool { return pod == "c-next-3" }
+			e.addPool(newPool("next", 2, apiv1.RoleBroker))
+			e.turns(4)
+			e.wantCordons(false, false)
+			e.busy = nil
+			e.turns(3)
+			e.wantCordons(true, true)
+			e.kafka.Drain(0, 1)
+			e.movingUntil("only the new brokers are left", func() bool { return slices.Equal(e.kafka.Registered(), []int32{2, 3}) })
+		})
+	}
+}
+
+func TestExistingCordonsAreLiftedIfTooFewOtherBrokersAreLeft(t *testing.T) {
+	t.Parallel()
+	e := blockedScaleDown(t)
+	e.must(e.store.Delete(e.byKubelet(), e.podOf("c-brokers-4")))
+	e.until("broker 4 has started with the cordon in its file", func() bool { return e.kafka.Starts(4) == 2 })
+	e.annotate("c", apiv1.AnnotationCordon, "1,2")
+	e.restartOperator()
+	e.turns(3)
+	e.wantCordons(false, true, true, false, false)
+	e.quiet()
+}
+
+func TestCordonsInTheConfigFilesDoNotChangeWhileKafkaIsUnreachable(t *testing.T) {
+	t.Parallel()
+	e := blockedScaleDown(t)
+	e.kafka.Unreachable = kafka.ErrUnreachable
+	e.scale("brokers", 0)
+	e.restartOperator()
+	e.turns(3)
+	e.wantCordons(false, false, false, true, true)
+}

@@ -61,9 +61,9 @@ func (c *cluster) cordonedByHand() {
 	}
 
 	c.scale("brokers", 2)
+	c.annotateKafka(apiv1.AnnotationCordon, "1,2") // for two reasons now
 	c.isCordoned(1, 2)
 	c.await(time.Minute, c.booked(since, entries{set: 2}))
-	c.annotateKafka(apiv1.AnnotationCordon, "1,2") // for two reasons now
 	c.nothingMore(since, entries{set: 2})
 	c.annotateKafka(apiv1.AnnotationCordon, nil)
 	c.isCordoned(2)

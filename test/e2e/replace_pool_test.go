@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/suite"
 )
 
@@ -60,6 +61,36 @@ func TestBrokerPoolIsReplacedInOneApplyUnderLoad(t *testing.T) {
 		t.Errorf("%d copies were made to replace %d replicas; the brokers hold %v", copies, len(factors), held)
 	}
 	t.Logf("%d copies for %d partitions in %d observations; the brokers hold %v", copies, len(factors), seen.times, held)
+}
+
+// TestOnlyBrokerTakesNewTopicsUntilAPoolReplacesIt scales the only pool of brokers to zero, long before its successor exists.
+func TestOnlyBrokerTakesNewTopicsUntilAPoolReplacesIt(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Scaling)
+	c := startCluster(t, clusterOptions{brokers: 1, kafka: oneReplica})
+	c.createTopic("orders", 2, 1)
+	c.produce("orders")
+
+	c.scale("brokers", 0)
+	c.awaitStatus(apiv1.ReasonScaleDownPreventionCheck).says("no other broker")
+	c.isCordoned()
+	c.createTopic("meanwhile", 2, 1)
+	c.produce("meanwhile")
+
+	t.Log("the operator finds a cordon, as after an upgrade")
+	c.operator.Kill()
+	if err := c.admin.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{{Name: cordonOption, Value: "*"}}); err != nil {
+		t.Fatal(err)
+	}
+	c.await(time.Minute, c.cordoned(0))
+	c.startOperator()
+	c.isCordoned()
+	c.createTopic("lifted", 2, 1)
+
+	create(t, c.client, newPool("next", 1, apiv1.RoleBroker))
+	c.await(5*time.Minute, c.hasEvent("BrokerUnregistered", "Broker 0"))
+	c.awaitQuietStatus()
+	c.hasAll("orders")
+	c.hasAll("meanwhile")
 }
 
 func poolInZone(t *testing.T, pool, zone, ids string, replicas int) *unstructured.Unstructured {

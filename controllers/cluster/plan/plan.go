@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
@@ -212,7 +213,7 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 		in.RemovalCommitted = p.nodeAssignment.leavingBrokers()
 	}
 	in.RemovalRequested, in.LosingRole = p.nodeAssignment.brokersToRemove(s)
-	p.ScaleDown = scaledown.Decide(in)
+	p.ScaleDown = p.decideScaleDown(s, in)
 	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missingRoles := validate(s, p.kafka)
 	p.Problems = slices.Concat(faults, missingRoles)
@@ -311,7 +312,7 @@ func (p *Plan) decideNodes(s *State) {
 // lists.
 func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 	cordoned := map[int32]bool{}
-	for _, id := range p.ScaleDown.Cordon {
+	for _, id := range brokerids.Without(p.ScaleDown.Cordon, p.ScaleDown.Postponed) {
 		cordoned[id] = true
 	}
 	// The error is ignored here, because the function validate reports an invalid annotation.

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -252,6 +253,22 @@ func (p *Plan) removesNodes() bool {
 		}
 	}
 	return false
+}
+
+// decideScaleDown decides which brokers to cordon, to drain and to keep.
+func (p *Plan) decideScaleDown(s *State, in scaledown.Input) scaledown.Decision {
+	staying, _ := p.nodeAssignment.desiredBrokers()
+	annotated, _ := nodepool.ParseBrokerList(s.Kafka.Annotations[apiv1.AnnotationCordon]) // validate reports an invalid list
+	remaining := scaledown.Remaining{Brokers: slices.DeleteFunc(staying, annotated.Contains)}
+	remaining.DefaultFactor, _ = kafkaoption.Int(s.Kafka.Spec.Kafka.Config, "default.replication.factor")
+	return scaledown.Decide(in).WithPostponedCordons(in, remaining, func(id int32) bool {
+		if config, known := in.Observed.Configs[id].Get(); known {
+			return config[observed.CordonedLogDirs].Value == "*"
+		}
+		return slices.ContainsFunc(s.Pools, func(pool *apiv1.KafkaNodePool) bool {
+			return s.configsOf(nodepool.PodName(s.Kafka.Name, pool.Name, id))[observed.CordonedLogDirs] == "*"
+		})
+	})
 }
 
 // explainBlockedScaleDown says why brokers are not removed yet, and who has to move their replicas. It is empty if no removal

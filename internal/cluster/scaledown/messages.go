@@ -47,7 +47,11 @@ func (d Decision) Message(whoMovesReplicas Moves) string {
 		texts = append(texts, "and "+words.Count(more, "more broker"))
 	}
 	message := "The scale-down is waiting: " + strings.Join(texts, "; ") + "."
-	if hasWaitReason[AwaitsDrain] {
+	if d.Shortage != "" {
+		message += " The departing brokers are not cordoned, because " + d.Shortage + ". Add, start or uncordon other brokers."
+		hasWaitReason[AwaitsCordon] = false
+	}
+	if hasWaitReason[AwaitsDrain] && (d.Shortage == "" || whoMovesReplicas != SluiceMovesReplicas) {
 		message += " " + string(whoMovesReplicas)
 	}
 	for _, a := range adviceByCause {

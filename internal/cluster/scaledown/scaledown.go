@@ -102,8 +102,10 @@ type Input struct {
 
 // Decision says what to do about the brokers that are being removed. All lists are sorted by broker ID.
 type Decision struct {
-	// Cordon lists the brokers to cordon: every broker that is being removed, until it is gone.
-	Cordon []int32
+	// Cordon lists every broker that is being removed, until it is gone. All but those in Postponed are to be cordoned.
+	Cordon, Postponed []int32
+	// Shortage says why the remaining brokers are too few for the cordons, if that is known.
+	Shortage string
 	// Held lists the brokers that are not yet known to be empty. No broker is removed until this list is empty.
 	Held []Held
 	// Drain lists the brokers to move replicas away from. It equals Cordon if any of those brokers holds a replica or is the

@@ -179,8 +179,8 @@ func skipsScaleDownCheck(k *apiv1.Kafka) bool {
 
 var scaleDownNeverEnds = rule.Rule[input]{
 	Name: "pool-scale-down-never-ends",
-	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. Meanwhile, the cordoned brokers " +
-		"would prevent new topics with that factor. Admission only warns if the pool loses all its brokers, because the pool that replaces it may follow.",
+	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. " +
+		"Admission only warns if the pool loses all its brokers, because the pool that replaces it may follow.",
 	Needs: rule.NeedsLiveClusterState,
 	Check: checkScaleDownNeverEnds,
 }
