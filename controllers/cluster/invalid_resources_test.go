@@ -274,3 +274,20 @@ func TestRunningClusterStaysReadyIfItsPoolSetsKRaftMetadataOnTwoVolumes(t *testi
 		t.Error(e.describe())
 	}
 }
+
+func TestKafkaWarnsUntilItsPoolsHaveEnoughBrokersForTheOffsetsTopic(t *testing.T) {
+	t.Parallel()
+	const factor = "offsets.topic.replication.factor"
+	kafka := newKafka()
+	kafka.Spec.Kafka.Config = map[string]apiextensionsv1.JSON{factor: {Raw: []byte("3")}}
+	e := startedCluster(t, kafka, 1, 1)
+	e.settled()
+	if message, _ := e.condition(apiv1.ConditionWarning, "ResourceMismatch"); strings.Count(message, factor) != 1 {
+		t.Errorf("want one warning about %s:\n%s", factor, e.describe())
+	}
+	e.addPool(newPool("more", 2, apiv1.RoleBroker))
+	e.turns(1)
+	if message, found := e.condition(apiv1.ConditionWarning, "ResourceMismatch"); found {
+		t.Errorf("the warning stays: %s", message)
+	}
+}

@@ -1,6 +1,7 @@
 package validation_test
 
 import (
+	"slices"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -120,7 +121,7 @@ func TestReturningToTheClassOfThePVCsCausesNoWarning(t *testing.T) {
 	wantFindings(t, validation.Validate(slow, fast, related, rule.Options{}))
 }
 
-func TestPoolsThatHelmCreatesCauseNoWarningWhicheverOfThemExistAlready(t *testing.T) {
+func TestPoolsThatHelmCreatesAreWarnedOnlyWhileTheyHaveTooFewBrokers(t *testing.T) {
 	t.Parallel()
 	const entry = `, "annotations": ` + isInternal + `}`
 	k := withLoadBalancers(`{"bootstrap": {"annotations": `+isInternal+`}, "brokers": [{"broker": 3`+entry+`, {"broker": 4`+entry+`, {"broker": 5`+entry+`]}`,
@@ -141,7 +142,12 @@ func TestPoolsThatHelmCreatesCauseNoWarningWhicheverOfThemExistAlready(t *testin
 				}
 			}
 			for _, p := range missing {
-				wantFindings(t, validation.Validate(p, nil, related, rule.Options{}))
+				var want []string
+				isAnotherBroker := func(other *apiv1.KafkaNodePool) bool { return other != p && slices.Contains(brokers, other) }
+				if slices.Contains(brokers, p) && slices.ContainsFunc(missing, isAnotherBroker) {
+					want = []string{"warn join-replication-factor spec.replicas"}
+				}
+				wantFindings(t, validation.Validate(p, nil, related, rule.Options{}), want...)
 			}
 		}
 	}

@@ -130,3 +130,28 @@ func (c *cluster) isKnownToNodeController(node string) error {
 	}
 	return nil
 }
+
+// TestStatusCommandExplainsWhyAStrimziPodIsMissing runs what `sluice status` suggests for a new broker without a pod. No operator
+// runs, so the test writes the statuses.
+func TestStatusCommandExplainsWhyAStrimziPodIsMissing(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Health)
+	c := startPlaneForImitation(t)
+	var err error
+	if c.chart, err = c.plane.InstallChart(t.Context(), os.Stderr, nil); err != nil {
+		t.Fatal(err)
+	}
+	c.shell(`kubectl create namespace kafka --dry-run=client -o yaml | kubectl apply -f -
+		kubectl delete validatingwebhookconfigurations --all`)
+	kafka := newKafka(clusterOptions{})
+	kafka.Annotations = map[string]string{apiv1.AnnotationSluiceRebalance: "true"}
+	create(t, c.client, kafka, newPool("nodes", 1, apiv1.RoleBroker, apiv1.RoleController))
+	c.shell(`echo '{"apiVersion": "core.strimzi.io/v1", "kind": "StrimziPodSet", "spec": {"selector": {}, "pods": []}, "metadata":
+			{"name": "my-cluster-nodes", "labels": {"strimzi.io/cluster": "my-cluster", "strimzi.io/kind": "Kafka"}}}' | kubectl create -n kafka -f -
+		report() { kubectl patch "$1" -n kafka --subresource=status --type=merge -p "status: {observedGeneration: 1, $2}"; }
+		report kafka/my-cluster 'clusterId: id, conditions: [{type: Ready, status: "True"}]'
+		report kafkanodepool/nodes 'nodeIds: [0], roles: [broker, controller]'
+		report strimzipodset/my-cluster-nodes 'conditions: [{type: Error, status: "true", message: "exceeded quota: team"}]'
+		kubectl create configmap my-cluster-sluice-rebalance -n kafka --from-literal=state=Waiting --from-literal=since=2026-01-01T00:00:00Z`)
+	c.awaitStatus("PodNotCreated").says(podOf("nodes", 0), "exceeded quota: team").paste("get strimzipodset").paste("describe kafka")
+	c.awaitStatus("ResourceMismatch").says("offsets.topic.replication.factor")
+}

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"slices"
-
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation"
@@ -16,36 +14,33 @@ import (
 // Only rules that declare BlocksPodUpdates count, so that a rule added in a new release does not halt the reconciliation of an
 // existing cluster. It also runs the checks that need all resources together.
 //
-// The resources are validated as if they were being created. The Kafka's status is left out, because the rules that read it are
-// about updates, and other code in this package guards against unsafe updates.
-//
 // missingRoles has a message for each role (broker or controller) that no pool has. These faults are returned separately
 // because they are expected in a new cluster whose pools are applied after the Kafka.
-func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
-	kafka = kafka.DeepCopy()
-	kafka.Status = apiv1.KafkaStatus{}
-	pools := make([]apiv1.KafkaNodePool, 0, len(s.Pools))
-	for _, p := range s.Pools {
-		pools = append(pools, *p)
-	}
-	add := func(resource string, r rule.Result) {
-		r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
-			if f.Rule == kafkarules.RuleRoleMissing {
-				missingRoles = append(missingRoles, resource+": "+f.Message)
-			}
-			return !validation.RuleOf(f).BlocksPodUpdates || f.Rule == kafkarules.RuleRoleMissing
-		})
-		for _, err := range r.Errors() {
-			faults = append(faults, resource+": "+err.Error())
-		}
-	}
+//
+// mismatches are the faults between the Kafka and its pools with which the nodes can still run.
+func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles, mismatches []string) {
 	// Allow privileged pods here, so that they do not halt the whole cluster. If they are forbidden, rendering the affected
 	// pods fails later.
-	opts := rule.Options{AllowPrivilegedPods: true}
-	related := rule.Related{Kafka: kafka, Pools: pools, HasAllPools: true, FromSameManifests: true}
-	add("Kafka "+s.Kafka.Name, validation.Validate(kafka, nil, related, opts))
+	results := validation.ValidateCluster(kafka, s.Pools, rule.Options{AllowPrivilegedPods: true})
+	for i, r := range results {
+		var blocking rule.Result
+		results[i].Refusals = nil
+		for _, f := range r.Refusals {
+			switch {
+			case f.Rule == kafkarules.RuleRoleMissing:
+				missingRoles = append(missingRoles, r.Resource+": "+f.Message)
+			case validation.RuleOf(f).BlocksPodUpdates:
+				blocking.Refusals = append(blocking.Refusals, f)
+			default:
+				results[i].Refusals = append(results[i].Refusals, f)
+			}
+		}
+		for _, err := range blocking.Errors() {
+			faults = append(faults, r.Resource+": "+err.Error())
+		}
+	}
+	mismatches = validation.Mismatches(results)
 	for _, p := range s.Pools {
-		add("KafkaNodePool "+p.Name, validation.Validate(p, nil, related, opts))
 		if _, err := brokerpod.ExternalServices(kafka, []brokerpod.Input{{Kafka: kafka, Pool: p}}); err != nil && len(faults) == 0 {
 			faults = append(faults, err.Error())
 		}
@@ -59,7 +54,7 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missingRoles []string) {
 	// The controllers of a cluster cannot change, so a deleted pool of controllers is a fault: that same pool has to come back.
 	// missingRoles is dropped in this case, because it would suggest that any pool with the controller role is enough.
 	if poolFaults := s.describeDeletedControllerPools(); len(poolFaults) > 0 {
-		return append(faults, poolFaults...), nil
+		return append(faults, poolFaults...), nil, mismatches
 	}
-	return faults, missingRoles
+	return faults, missingRoles, mismatches
 }

@@ -26,7 +26,7 @@ func TestReconciliationToleratesInvalidSecuritySettingsThatOlderReleasesAccepted
 	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 4 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
+	if faults, _, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -38,7 +38,7 @@ func TestReconciliationContinuesIfTheImageTagContradictsTheKafkaVersion(t *testi
 	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 1 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
+	if faults, _, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -56,7 +56,7 @@ func TestReconciliationToleratesInvalidNodePoolSettingsThatOlderReleasesAccepted
 	if refused := validation.Validate(pool, nil, rule.Related{Kafka: kafka}, rule.Options{}).Errors(); len(refused) != 3 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka, Pools: []*apiv1.KafkaNodePool{pool}}, kafka); len(faults) > 0 {
+	if faults, _, _ := validate(&State{Kafka: kafka, Pools: []*apiv1.KafkaNodePool{pool}}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -68,7 +68,7 @@ func TestDisablingEncryptionIsInvalidWhileAuthorizationIsEnabled(t *testing.T) {
 		apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationEncryption: "false",
 	}}}
 	kafka.Spec.Kafka.Authorization = &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}
-	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) != 1 || !strings.Contains(faults[0], apiv1.AnnotationEncryption) {
+	if faults, _, _ := validate(&State{Kafka: kafka}, kafka); len(faults) != 1 || !strings.Contains(faults[0], apiv1.AnnotationEncryption) {
 		t.Errorf("faults: %v", faults)
 	}
 }

@@ -215,7 +215,10 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	in.RemovalRequested, in.LosingRole = p.nodeAssignment.brokersToRemove(s)
 	p.ScaleDown = p.decideScaleDown(s, in)
 	p.HeldMessage = explainBlockedScaleDown(s.Kafka, p.ScaleDown, opts.NobodyMoves)
-	faults, missingRoles := validate(s, p.kafka)
+	faults, missingRoles, mismatches := validate(s, p.kafka)
+	for _, message := range mismatches {
+		p.warn(reasonResourceMismatch, "%s", message)
+	}
 	p.Problems = slices.Concat(faults, missingRoles)
 	if s.IsContested() { // Strimzi tries to run this cluster too
 		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")

@@ -64,6 +64,7 @@ const (
 	ReasonCordonUnsupported           = "CordonUnsupported"
 	ReasonInvalidConfig               = apiv1.ReasonInvalidConfig
 	ReasonIgnoredConfig               = "IgnoredConfig"
+	reasonResourceMismatch            = "ResourceMismatch"
 	ReasonKafkaUnreachable            = "KafkaUnreachable"
 	ReasonRestartWaits                = "RestartWaits"
 	ReasonScaleDownAwaitsRebalance    = "ScaleDownAwaitsRebalance"

@@ -60,7 +60,7 @@ func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
 		"Sluice starts its own when all are gone. Left to do: ", words.NounWithNames("pod", s.StrimziPods, words.DefaultListLimit))}
 	var steps []string
-	if faults, missingRoles := validate(s, s.Kafka); len(faults)+len(missingRoles) > 0 {
+	if faults, missingRoles, _ := validate(s, s.Kafka); len(faults)+len(missingRoles) > 0 {
 		steps = append(steps, "correct what Sluice cannot run ("+words.CutEnd(strings.Join(slices.Concat(faults, missingRoles), "; "), 300)+")")
 	}
 	if len(s.PodSets) > 0 {

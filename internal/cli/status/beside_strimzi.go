@@ -114,6 +114,13 @@ func (c *cluster) stepsForScaling(record strimziscaling.Record) []Step {
 	case record.State == string(apiv1.RebalanceNotReady):
 		mode, _, _ := strings.Cut(record.Request.Text, "@")
 		return c.stepsToRequestRebalance("When the cause is fixed, ask for a new proposal:", mode)
+	case record.State == strimziscaling.Waiting:
+		scaling := c.StrimziScaling(record.KnownBrokers)
+		for _, id := range slices.Concat(scaling.AwaitingReplicas, scaling.Staying, scaling.Leaving) {
+			if _, pod := c.findBroker([]int32{id}); c.pods.isDownOrMissing(pod) {
+				return c.stepsToDescribePods("If this lasts, check why the broker's pod is not ready:", pod)
+			}
+		}
 	}
 	return nil
 }

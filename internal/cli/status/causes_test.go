@@ -26,6 +26,7 @@ func scene(t *testing.T, layers ...changes) *fakeKubernetes {
 	base := changes{
 		"podset":      "",
 		"scaling":     "",
+		"pod3":        "",
 		"deployment":  `{spec: {selector: {matchLabels: {app: sluice}}, template: {spec: {containers: [{args: [operator, "--controllers=topic,cluster,rebalance"]}]}}}}`,
 		"kafka":       `{metadata: {annotations: {sluice.dev/managed: "true", sluice.dev/rebalance: ""}}}`,
 		"pool":        `{spec: {replicas: 2}, status: {nodeIds: [0, 2]}}`,

@@ -13,6 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 // report builds the section of `sluice status` for one Kafka cluster. c holds the objects that were read from Kubernetes, and
@@ -28,6 +30,7 @@ func (c *cluster) report() ClusterReport {
 		c.addScaling(&r)
 		c.addDemotionAndLeaderBalancing(&r)
 		c.addConditions(&r)
+		c.addMismatches(&r)
 	}
 	c.addPoolsWithoutKafka(&r)
 	c.addDeletions(&r)
@@ -133,6 +136,7 @@ const (
 	reasonAddressOutdated      = "AddressOutdated"
 	reasonLoadBalancerHeld     = "LoadBalancerHeld" // Sluice refuses to create a load balancer that might be public
 	reasonReconciliationFailed = "ReconciliationFailed"
+	reasonResourceMismatch     = "ResourceMismatch"
 	reasonClusterNotStarted    = "ClusterNotStarted"
 	reasonUnsupportedVersion   = "UnsupportedVersion"
 )
@@ -166,6 +170,18 @@ func (c *cluster) addConditions(r *ClusterReport) {
 	}
 }
 
+// addMismatches warns of the faults between the Kafka and its pools, unless Sluice's conditions already report them.
+func (c *cluster) addMismatches(r *ClusterReport) {
+	unready, _ := unreadyCondition(c.Kafka.Status.Conditions)
+	isReported := c.hasWarning(reasonResourceMismatch) || (r.RunBy == runBySluice && unready.Reason == apiv1.ReasonInvalidResourceException)
+	if isReported || !c.poolsWereRead || c.Kafka.DeletionTimestamp != nil {
+		return
+	}
+	for _, message := range validation.Mismatches(validation.ValidateCluster(c.Kafka, c.Pools, rule.Options{})) {
+		r.Warnings = append(r.Warnings, Item{Reason: reasonResourceMismatch, Message: message})
+	}
+}
+
 func (c *cluster) hasWarning(reason string) bool {
 	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning && c.Reason == reason })
 }
@@ -183,8 +199,7 @@ func (c *cluster) hasTooFewPodsToAnswer() bool {
 	var brokersUp, controllersUp, controllers int
 	for _, pool := range c.Pools {
 		for _, id := range nodepool.ValidIDs(pool.Status.NodeIDs) {
-			name := nodepool.PodName(c.name, pool.Name, id)
-			isUp := !slices.Contains(c.pods.missing, name) && !slices.ContainsFunc(c.pods.down, func(pod downPod) bool { return pod.Name == name })
+			isUp := !c.pods.isDownOrMissing(nodepool.PodName(c.name, pool.Name, id))
 			if isUp && nodepool.IsBroker(pool) {
 				brokersUp++
 			}

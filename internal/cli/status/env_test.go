@@ -44,11 +44,20 @@ var healthy = map[string]string{
 		endpoints: [{conditions: {ready: true}}, {}, {conditions: {ready: false}}]}`,
 	"kafka": `{kind: Kafka, metadata: {name: shop, annotations: {sluice.dev/rebalance: "true", sluice.dev/topics: "true"}},
 		spec: {kafka: {listeners: [{name: tls, authentication: {type: tls}}]}}, status: {clusterId: id, conditions: [{type: Ready, status: "True"}]}}`,
-	"podset":  `{apiVersion: core.strimzi.io/v1, kind: StrimziPodSet, metadata: {name: shop-brokers, labels: {strimzi.io/kind: Kafka}}}`,
-	"pool":    `{kind: KafkaNodePool, metadata: {name: brokers}, spec: {replicas: 4, roles: [broker]}, status: {nodeIds: [0, 1, 2, 3], roles: [broker]}}`,
-	"topic":   `{kind: KafkaTopic, metadata: {name: orders}, status: {conditions: [{type: Ready, status: "True"}]}}`,
-	"health":  `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-health}, data: {state: Healthy, since: "2025-12-29T12:00:00Z", observedAt: "2026-01-01T11:59:20Z", problems: "[]"}}`,
-	"scaling": `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-rebalance}, data: {state: Idle, since: "2026-01-01T11:48:00Z"}}`,
+	"podset":      `{apiVersion: core.strimzi.io/v1, kind: StrimziPodSet, metadata: {name: shop-brokers, labels: {strimzi.io/kind: Kafka}}}`,
+	"pool":        `{kind: KafkaNodePool, metadata: {name: brokers}, spec: {replicas: 4, roles: [broker]}, status: {nodeIds: [0, 1, 2, 3], roles: [broker]}}`,
+	"controllers": `{kind: KafkaNodePool, metadata: {name: controllers}, spec: {replicas: 1, roles: [controller]}}`,
+	"pod0":        readyPod("shop-brokers-0"),
+	"pod1":        readyPod("shop-brokers-1"),
+	"pod2":        readyPod("shop-brokers-2"),
+	"pod3":        readyPod("shop-brokers-3"),
+	"topic":       `{kind: KafkaTopic, metadata: {name: orders}, status: {conditions: [{type: Ready, status: "True"}]}}`,
+	"health":      `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-health}, data: {state: Healthy, since: "2025-12-29T12:00:00Z", observedAt: "2026-01-01T11:59:20Z", problems: "[]"}}`,
+	"scaling":     `{apiVersion: v1, kind: ConfigMap, metadata: {name: shop-sluice-rebalance}, data: {state: Idle, since: "2026-01-01T11:48:00Z"}}`,
+}
+
+func readyPod(name string) string {
+	return `{apiVersion: v1, kind: Pod, metadata: {name: ` + name + `, labels: {strimzi.io/name: shop-kafka}}, status: ` + podIsReady + `}`
 }
 
 // changes are merged into the objects of healthy, or add objects. An empty change deletes its object.

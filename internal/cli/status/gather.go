@@ -78,7 +78,7 @@ type cluster struct {
 	services corev1.ServiceList
 	quotas   corev1.ResourceQuotaList
 
-	kafkaWasRead, topicsWereRead bool
+	kafkaWasRead, topicsWereRead, poolsWereRead bool
 }
 
 // gather reads the objects for a report. It fails if the API server cannot be queried, or if the Kafka that opts.Name selects
@@ -148,14 +148,15 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	var pools apiv1.KafkaNodePoolList
 	var rebalances apiv1.KafkaRebalanceList
 	topicsWereRead := r.list(ctx, query("kafkatopics"), &topics)
-	r.list(ctx, query("kafkanodepools"), &pools)
+	poolsWereRead := r.list(ctx, query("kafkanodepools"), &pools)
 	r.list(ctx, query("kafkarebalances"), &rebalances)
 
 	byName := map[types.NamespacedName]*cluster{}
 	clusterFor := func(namespace, name string) *cluster {
 		key := types.NamespacedName{Namespace: namespace, Name: name}
 		if byName[key] == nil {
-			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags, in.mayServeV1beta2}, name: name, kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead}
+			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags, in.mayServeV1beta2}, name: name,
+				kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead, poolsWereRead: poolsWereRead}
 			if i := slices.IndexFunc(in.operators, func(o *operator) bool { return o.watches(namespace) }); i >= 0 {
 				c.operator = in.operators[i]
 			}
@@ -205,14 +206,14 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	}
 	c.namespaceObject, _ = get[corev1.Namespace](ctx, r, Query{Resource: "namespaces", Name: c.namespace}).Get()
 	var wasRead bool
-	c.PodSets, wasRead = r.listNames(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet,
-		Query{Resource: "strimzipodsets", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelKind: apiv1.KindKafka}})
+	c.PodSets, wasRead = r.listNames(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet, c.queryForPodSets())
 	if wasRead {
 		// ObservedAt is when the StrimziPodSets were read. It stays zero after a failure, so that an empty list is not trusted.
 		c.ObservedAt = r.api.Now()
 	}
 	c.podsReadAt = r.api.Now()
 	c.readPods(ctx, r)
+	c.readPodSetErrors(ctx, r)
 	c.readServicesAndQuotas(ctx, r)
 	names := []string{health.ConfigMapName(c.name), strimziscaling.ConfigMapName(c.name), leadership.ConfigMapName(c.name)}
 	for _, rebalance := range c.rebalances {

@@ -111,7 +111,7 @@ func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 	switch {
 	case p.Kind == health.NoActiveController:
 		if pods := nodepool.ControllerPods(c.name, c.Pools); len(pods) > 0 {
-			return []Step{c.step("Check the pods of the controllers:", "describe", "pod", pods[0], pods[1:]...)}
+			return c.stepsToDescribePods("Check the pods of the controllers:", pods...)
 		}
 	case p.Kind == health.DisksNearlyFull && canRequestRebalance:
 		// The rebalance mode "relieve" moves just enough replicas to bring every disk below the usage limit.
@@ -125,7 +125,7 @@ func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 	case p.Kind == health.LeftoverThrottles:
 		return []Step{{Advice: "sluice rebalance --stop removes them."}}
 	case pod != "":
-		return []Step{c.step("Unless the node is just restarting, check its pod:", "describe", "pod", pod)}
+		return c.stepsToDescribePods("Unless the node is just restarting, check its pod:", pod)
 	}
 	return nil
 }

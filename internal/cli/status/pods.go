@@ -31,6 +31,7 @@ type kafkaPods struct {
 	down     []downPod
 	// missing are the names of the pods that the node pools list, but that do not exist.
 	missing        []string
+	podSetErrors   []Item
 	pvcs           map[string]*corev1.PersistentVolumeClaim
 	storageClasses observed.Value[[]storagev1.StorageClass]
 }
@@ -122,6 +123,10 @@ func groupByCause(pods []downPod, causeOf func(downPod) cause) (items []Item, un
 func (c *cluster) addPodDownCauses(r *ClusterReport) {
 	r.PodDownCauses, c.unexplainedPods = groupByCause(c.pods.down, c.causeOf)
 	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
+	for _, item := range c.pods.podSetErrors {
+		r.PodDownCauses = append(r.PodDownCauses, item)
+		missing = slices.DeleteFunc(missing, func(pod string) bool { return slices.Contains(item.Pods, pod) })
+	}
 	r.allDownPodsHaveACause = len(c.unexplainedPods)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
 	if c.isKafkaStatusStale() && c.isOperatorDown() && len(c.unexplainedPods)+len(missing) > 0 {
 		r.PodDownCauses = append(r.PodDownCauses, c.unexplainedPodsItem(missing))
@@ -176,4 +181,18 @@ func (c *cluster) stepsToInspectPod() []Step {
 		}
 	}
 	return []Step{c.step("If the problem persists, read the Events of the pod:", "describe", "pod", pod.Name)}
+}
+
+// stepsToDescribePods returns a command that describes those of the pods that exist, or the Kafka if none does.
+func (c *cluster) stepsToDescribePods(advice string, pods ...string) []Step {
+	existing := slices.DeleteFunc(slices.Clone(pods), func(pod string) bool { return slices.Contains(c.pods.missing, pod) })
+	if len(existing) == 0 {
+		advice = "Pod " + pods[0] + " does not exist. If this lasts, check that " + c.runBy() + " is running, and read the conditions of the Kafka:"
+		return []Step{c.step(advice, "describe", "kafka", c.name)}
+	}
+	return []Step{c.step(advice, "describe", "pod", existing[0], existing[1:]...)}
+}
+
+func (p kafkaPods) isDownOrMissing(name string) bool {
+	return slices.Contains(p.missing, name) || slices.ContainsFunc(p.down, func(pod downPod) bool { return pod.Name == name })
 }

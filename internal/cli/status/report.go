@@ -76,7 +76,7 @@ type ClusterReport struct {
 	// Features are the features of Sluice that are active for the cluster.
 	Features []string `json:"features,omitempty"`
 	Health   Health   `json:"health"`
-	// PodDownCauses say why pods are down: because of a Kubernetes Node, a PVC or a finalizer.
+	// PodDownCauses say why pods are down: because of a Kubernetes Node, a PVC, a finalizer or the error of a StrimziPodSet.
 	PodDownCauses []Item `json:"causes,omitempty"`
 	// Topics is nil if the KafkaTopics could not be read.
 	Topics *Topics `json:"topics,omitempty"`

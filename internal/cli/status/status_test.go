@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -267,5 +268,25 @@ func TestCommandsNameV1beta2WhileItIsServedAndANoteSaysThatItIsStored(t *testing
 				t.Errorf("got %q and the failed requests %v, want %q", got, r.FailedRequests, want)
 			}
 		})
+	}
+}
+
+func TestFaultBetweenAKafkaAndItsPoolsIsShownOnce(t *testing.T) {
+	const volume = `{spec: {kafka: {template: {pod: {templatedVolumes: [{name: extra, persistentVolumeClaim: {claimName: "%s"}}]}}}}}`
+	for rule, changed := range map[string]changes{
+		"join-replication-factor":            {"kafka": `{spec: {kafka: {config: {offsets.topic.replication.factor: 5}}}}`},
+		"join-role-missing":                  {"controllers": ""},
+		"join-mount-of-no-volume":            {"pool": `{spec: {template: {kafkaContainer: {volumeMounts: [{name: typo, mountPath: /mnt/a}]}}}}`},
+		"join-templated-volume-claim-shared": {"kafka": fmt.Sprintf(volume, "shared")},
+		"join-templated-volumes-dropped":     {"kafka": fmt.Sprintf(volume, "a-{nodeId}"), "pool": `{spec: {template: {pod: {priorityClassName: a}}}}`},
+		"in the condition": {"kafka": `{spec: {kafka: {config: {default.replication.factor: 5}}},
+			status: {conditions: [{type: Warning, status: "True", reason: ResourceMismatch, message: in the condition}]}}`},
+	} {
+		for runBy, k := range map[string]*fakeKubernetes{runByStrimzi: newKubernetes(t, changed), runBySluice: scene(t, changed)} {
+			got := k.report(t).Clusters[0].Warnings
+			if len(got) != 1 || got[0].Reason != reasonResourceMismatch || !strings.Contains(got[0].Message, rule) {
+				t.Errorf("%s, run by %s: %+v", rule, runBy, got)
+			}
+		}
 	}
 }

@@ -24,9 +24,8 @@ var replicationFactorRule = rule.Rule[input]{
 // update cannot have caused the fault, so the fault is left to the validation of the Kafka.
 func checkReplicationFactor(in input) []rule.Finding {
 	k := in.related.Kafka
-	// The brokers cannot be counted if `sluice validate` cannot read some pool, such as one in a Helm template. Nor can they
-	// while Helm creates pools, which it does concurrently.
-	if k == nil || in.related.HasPoolsOfUnknownContent || in.morePoolsMayFollow() && in.pool.Annotations["meta.helm.sh/release-name"] != "" {
+	// The brokers cannot be counted if `sluice validate` cannot read some pool, such as one in a Helm template.
+	if k == nil || in.related.HasPoolsOfUnknownContent {
 		return nil
 	}
 	brokers, ok := nodepool.DesiredBrokers(in.related.PoolsWith(in.pool))
@@ -40,11 +39,15 @@ func checkReplicationFactor(in input) []rule.Finding {
 		}
 	}
 	replicas, _ := nodepool.DesiredReplicas(in.pool)
+	fix := "keep more brokers, or lower the config first"
+	if in.morePoolsMayFollow() {
+		fix = "unless more pools follow, add brokers or lower it"
+	}
 	return kafka.FactorsAbove(brokers, k, func(option string, factor int64) rule.Finding {
 		return rule.Finding{
 			Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(replicas, 10),
-			Message: fmt.Sprintf("the pools would have %s, and Kafka %s asks for %s in %s: keep more brokers, or lower the config first",
-				words.Count(brokers, "broker"), k.Name, words.Count(factor, "replica"), kafka.ConfigPath(option)),
+			Message: fmt.Sprintf("the pools would have %s, and Kafka %s asks for %s in %s: %s",
+				words.Count(brokers, "broker"), k.Name, words.Count(factor, "replica"), kafka.ConfigPath(option), fix),
 		}
 	})
 }
