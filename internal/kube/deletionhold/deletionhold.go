@@ -18,6 +18,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -40,14 +41,24 @@ type Holds map[types.UID]time.Time
 // Until returns the time at which the hold on a Kafka's topics ends. That is long ago if there was no refusal.
 func (h Holds) Until(kafka types.UID) time.Time { return h[kafka].Add(Duration) }
 
+// add keeps the later refusal of each Kafka, and returns h.
+func (h Holds) add(others Holds) Holds {
+	for uid, refusedAt := range others {
+		if refusedAt.After(h[uid]) {
+			h[uid] = refusedAt
+		}
+	}
+	return h
+}
+
 // Store reads and writes the Lease.
 type Store struct {
 	reader client.Reader
 	writer client.Writer
 	lease  types.NamespacedName
 
-	mu sync.Mutex
-	// unwritten has the refusals that could not be written. They still count in this process.
+	writing, mu sync.Mutex
+	// unwritten has the refusals that are not in the Lease yet, and is guarded by mu. They already count in this process.
 	unwritten Holds
 }
 
@@ -60,47 +71,60 @@ func New(reader client.Reader, writer client.Writer, lease types.NamespacedName)
 	return &Store{reader: reader, writer: writer, lease: lease, unwritten: Holds{}}
 }
 
-// Record stores that the deletion of a Kafka was refused.
+// Record stores that the deletion of a Kafka was refused. Simultaneous calls take turns, and the first writes for all of them.
 func (s *Store) Record(ctx context.Context, kafka types.UID, now time.Time) error {
-	isRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
-	err := retry.OnError(retry.DefaultRetry, isRace, func() error {
-		lease, err := s.get(ctx)
-		if err != nil {
-			return err
-		}
-		for uid, refusedAt := range holdsIn(lease) {
-			if now.Sub(refusedAt) > keepRecordsFor {
-				delete(lease.Annotations, annotationPrefix+string(uid))
-			}
-		}
-		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, annotationPrefix+string(kafka), now.UTC().Format(time.RFC3339))
-		if lease.ResourceVersion == "" {
-			return s.writer.Create(ctx, lease)
-		}
-		return s.writer.Update(ctx, lease)
-	})
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err != nil {
-		s.unwritten[kafka] = now
+	s.unwritten.add(Holds{kafka: now})
+	s.mu.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	isRace := func(err error) bool { return apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) }
+	// Only the operator's other pods can still cause a conflict.
+	backoff := wait.Backoff{Steps: 30, Duration: 10 * time.Millisecond, Jitter: 5}
+	if err := retry.OnError(backoff, isRace, func() error { return s.write(ctx, now) }); err != nil {
 		return fmt.Errorf("writing the Lease %s: %w", s.lease, err)
 	}
-	delete(s.unwritten, kafka)
 	return nil
+}
+
+func (s *Store) write(ctx context.Context, now time.Time) error {
+	s.mu.Lock()
+	pending := maps.Clone(s.unwritten)
+	s.mu.Unlock()
+	if len(pending) == 0 {
+		return nil
+	}
+	lease, err := s.get(ctx)
+	if err != nil {
+		return err
+	}
+	for uid, refusedAt := range holdsIn(lease).add(pending) {
+		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, annotationPrefix+string(uid), refusedAt.UTC().Format(time.RFC3339))
+		if now.Sub(refusedAt) > keepRecordsFor {
+			delete(lease.Annotations, annotationPrefix+string(uid))
+		}
+	}
+	if lease.ResourceVersion == "" {
+		err = s.writer.Create(ctx, lease)
+	} else {
+		err = s.writer.Update(ctx, lease)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.unwritten, func(uid types.UID, refusedAt time.Time) bool { return err == nil && refusedAt.Equal(pending[uid]) })
+	return err
 }
 
 // Read returns the recorded refusals.
 func (s *Store) Read(ctx context.Context) (Holds, error) {
+	s.mu.Lock()
+	unwritten := maps.Clone(s.unwritten) // first, because a write moves them to the Lease
+	s.mu.Unlock()
 	lease, err := s.get(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reading the Lease %s: %w", s.lease, err)
 	}
-	holds := holdsIn(lease)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	maps.DeleteFunc(s.unwritten, func(uid types.UID, refusedAt time.Time) bool { return holds[uid].After(refusedAt) })
-	maps.Copy(holds, s.unwritten)
-	return holds, nil
+	return holdsIn(lease).add(unwritten), nil
 }
 
 // get returns the stored Lease, or a new one if there is none.

@@ -2,12 +2,16 @@ package deletionhold_test
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"runtime"
+	"sync"
 	"testing"
 	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -48,6 +52,46 @@ func TestRefusalsThatTwoReplicasRecordAtOnceAreBothKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if holds, err := other.Read(t.Context()); err != nil || !maps.Equal(holds, deletionhold.Holds{"a": now, "b": now}) {
+		t.Errorf("got %v, %v", holds, err)
+	}
+}
+
+func TestSimultaneousRefusalsOnSeveralReplicasLoseNoHold(t *testing.T) {
+	api := interceptor.NewClient(fake.NewClientBuilder().Build(), interceptor.Funcs{
+		Get: func(ctx context.Context, c client.WithWatch, k client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+			defer runtime.Gosched() // lets the others read the same version
+			return c.Get(ctx, k, o)
+		},
+	})
+	want := deletionhold.Holds{}
+	var requests sync.WaitGroup
+	for replica := range 3 {
+		store := deletionhold.New(api, api, key)
+		for i := range 100 {
+			uid := types.UID(fmt.Sprint(replica, "-", i))
+			want[uid] = now
+			requests.Go(func() {
+				if err := store.Record(t.Context(), uid, now); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+	}
+	requests.Wait()
+	if got, err := deletionhold.New(api, api, key).Read(t.Context()); err != nil || !maps.Equal(got, want) {
+		t.Errorf("the Lease has %d of %d refusals: %v", len(got), len(want), err)
+	}
+}
+
+func TestRefusalThatIsRecordedLateDoesNotShortenAHold(t *testing.T) {
+	api := fake.NewClientBuilder().Build()
+	store := deletionhold.New(api, api, key)
+	for _, at := range []time.Time{now, now.Add(-time.Minute)} {
+		if err := store.Record(t.Context(), "a", at); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if holds, err := store.Read(t.Context()); err != nil || !holds["a"].Equal(now) {
 		t.Errorf("got %v, %v", holds, err)
 	}
 }
