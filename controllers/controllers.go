@@ -102,7 +102,7 @@ func addTopicController(mgr ctrl.Manager, opts options.Operator, common shared) 
 	// RunsClusters permits the topic controller to read the operator's client certificates for the clusters that Sluice runs. It
 	// needs two things: this process runs the cluster controller, and the operator may manage certificates.
 	topicOpts.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
-	topicOpts.Namespaced = opts.Namespaced()
+	topicOpts.Namespace, topicOpts.Namespaced = opts.Namespace, opts.Namespaced()
 	topicOpts.Debug = opts.Serving.EnableDebug
 	if opts.Webhooks.Enabled { // only the webhooks refuse deletions and enforce policies
 		topicOpts.DeletionHoldLease = types.NamespacedName{Namespace: opts.Namespace, Name: deletionhold.LeaseName}

@@ -37,6 +37,7 @@ type Controller struct {
 	reconcileConfig *reconcile.Config
 	// externalClusters tells which Kafka resources the clusters in Options.Clusters lead to.
 	externalClusters effective.ExternalClusters
+	entryKafkas      map[string]*entryKafka
 
 	// mu is held while a KafkaTopic moves from one loop to another, and while loops are added or removed.
 	mu sync.Mutex
@@ -144,10 +145,11 @@ func newController(
 		},
 	}
 	controller.missingKafkaHandler = newMissingKafkaHandler(controller)
+	controller.entryKafkas, controller.reconcileConfig.KafkaOfEntry = map[string]*entryKafka{}, controller.kafkaOfEntry
 	for _, cluster := range opts.Clusters {
 		controller.externalClusters = append(controller.externalClusters,
 			effective.ExternalCluster{Name: cluster.Name, Namespaces: cluster.Namespaces, Kafkas: cluster.LeadsTo})
-		controller.manageCluster(cluster, nil)
+		controller.entryKafkas[cluster.Name] = &entryKafka{connection: controller.manageCluster(cluster, nil).connection}
 	}
 	return controller, nil
 }

@@ -108,6 +108,12 @@ func (r *kafkaWatcher) Reconcile(ctx context.Context, k key) (ctrl.Result, error
 		r.reportedEvents.Forget(k) // if another manager takes the topics again later, that gets a new Event
 	}
 	r.applyAction(ctx, k, kafka, decision, managedElsewhere)
+	for _, entry := range r.controller.opts.Clusters {
+		if kafka != nil && slices.Contains(entry.LeadsTo, k) {
+			// The Kafka may be gone before the entry's next batch, which tries again after an error.
+			_, _ = r.controller.kafkaOfEntry(ctx, entry, []*apiv1.Kafka{kafka})
+		}
+	}
 	return result, nil
 }
 

@@ -63,6 +63,8 @@ type Options struct {
 	// Namespaced is set if the operator is restricted to certain namespaces. It then has no cluster-wide permissions, so the
 	// controller does not read Namespace objects.
 	Namespaced bool
+	// Namespace is the operator's own. Without it, a restart forgets which deleted Kafkas the Clusters led to.
+	Namespace string
 	// DeletionHoldLease is the Lease in which admission records the refused deletions of Kafkas, if it has a name.
 	DeletionHoldLease types.NamespacedName
 	// HasPolicies is set if admission enforces topic policies, which can forbid what a status advises.

@@ -59,6 +59,9 @@ func (x *clusterIDRegistry) register(c *Connection, id string, clients Clients) 
 	return nil
 }
 
+// ClusterID returns the cluster ID that the brokers reported last, or "" if they have reported none.
+func (c *Connection) ClusterID() string { return c.pool.clusterIDs.lastClusterID(c) }
+
 func (c *Connection) isExternal() bool {
 	cluster, _ := c.Cluster()
 	return cluster.Kafka == nil

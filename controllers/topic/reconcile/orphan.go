@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -29,31 +31,50 @@ type orphanCause struct {
 	message string
 }
 
-// orphanIfKafkaGone lets the deletion of KafkaTopics finish without deleting their topics if their Kafka resource is deleted or
-// being deleted. Otherwise the KafkaTopics and their namespaces would wait forever for Kafka. It reads the Kafka resource at
-// most once per batch.
+// orphanIfKafkaGone lets the deletion of KafkaTopics finish without deleting their topics if their Kafka resource is deleted,
+// being deleted, or has been created again since. Otherwise the KafkaTopics and their namespaces would wait for the brokers, and
+// restoring the cluster would delete the topics. It reads the Kafka resource at most once per batch.
 func (r *reconciliation) orphanIfKafkaGone(ctx context.Context) {
+	k, err := r.owningKafka(ctx) // also without deletions, because an entry's Kafka must be seen while it exists
 	items := r.pendingDeletions()
-	if len(items) == 0 || r.cluster.Kafka == nil {
+	if len(items) == 0 || (k == key{} && err == nil) {
 		return
 	}
-	goneMessage, err := r.orphanHandler.KafkaGone(ctx, *r.cluster.Kafka)
+	goneMessage, createdAt, readErr := r.orphanHandler.readKafka(ctx, k)
 	r.heartbeat.Beat()
-	if err != nil {
-		// It is not known whether the Kafka exists: delete the topics as usual.
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka exists: deleting topics as if it did")
-		return
-	}
-	if goneMessage == "" {
-		return
+	if err = cmp.Or(err, readErr); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka exists: its topics are not deleted until that is known")
 	}
 	for _, w := range items {
-		// A finalizer that Sluice did not add stays. Strimzi's topic operator uses the same finalizer name, and may still be
-		// running.
-		if w.resourceGone || topicplan.FinalizerAddedBySluice(w.topic) {
-			w.canRemoveFinalizer, w.orphanCause = true, orphanCause{metrics.OrphanKafkaGone, goneMessage}
+		switch {
+		case err != nil:
+			w.retry(err.Error(), 0)
+		case goneMessage != "" || r.wasDeletedBefore(w.topic, createdAt):
+			w.canRemoveFinalizer = true
+			w.orphanCause = orphanCause{metrics.OrphanKafkaGone, cmp.Or(goneMessage, fmt.Sprintf("the Kafka %s was deleted and created again", k))}
 		}
 	}
+}
+
+// owningKafka returns the Kafka that the topics belong to, whether or not it still exists. A hosted cluster has none.
+func (r *reconciliation) owningKafka(ctx context.Context) (key, error) {
+	if len(r.cluster.LeadsTo) == 0 || r.config.KafkaOfEntry == nil {
+		return ptr.Deref(r.cluster.Kafka, key{}), nil
+	}
+	kafkas := r.kafkasInCache(ctx)
+	k, err := r.config.KafkaOfEntry(ctx, r.cluster, kafkas.items)
+	return k, errors.Join(err, kafkas.err)
+}
+
+// wasDeletedBefore compares whole seconds, as Kubernetes stores them. The same second counts if the resource is older.
+func (r *reconciliation) wasDeletedBefore(t *apiv1.KafkaTopic, moment time.Time) bool {
+	deletedAt := r.now
+	if t.DeletionTimestamp != nil {
+		deletedAt = t.DeletionTimestamp.Time
+	} else if at, known := r.goneAt.Load(t.UID); known {
+		deletedAt = at.(time.Time)
+	}
+	return deletedAt.Unix() <= moment.Unix() && t.CreationTimestamp.Time.Before(moment)
 }
 
 // Orphans handles the orphaning of topics during one batch, and holds no topics itself. It checks whether a topic may be
@@ -79,16 +100,21 @@ func (c *Config) NewOrphans() *Orphans {
 // KafkaGone asks the API server, not the cache, whether a Kafka is deleted or being deleted, and returns a message that says
 // which. It returns "" if the Kafka exists.
 func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string, error) {
+	goneMessage, _, err := o.readKafka(ctx, k)
+	return goneMessage, err
+}
+
+func (o *Orphans) readKafka(ctx context.Context, k key) (goneMessage string, createdAt time.Time, _ error) {
 	object, err := readMetadata(ctx, o.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafka), k)
 	switch {
 	case apierrors.IsNotFound(err):
-		return fmt.Sprintf("the Kafka %s does not exist", k), nil
+		return fmt.Sprintf("the Kafka %s does not exist", k), createdAt, nil
 	case err != nil:
-		return "", fmt.Errorf("reading the Kafka %s: %w", k, err)
+		return "", createdAt, fmt.Errorf("reading the Kafka %s: %w", k, err)
 	case object.DeletionTimestamp != nil:
-		return fmt.Sprintf("the Kafka %s is being deleted", k), nil
+		return fmt.Sprintf("the Kafka %s is being deleted", k), createdAt, nil
 	}
-	return "", nil
+	return "", object.CreationTimestamp.Time, nil
 }
 
 // Release removes Sluice's finalizer from a resource whose Kafka is gone. goneMessage is the result of KafkaGone. Release

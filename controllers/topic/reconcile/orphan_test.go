@@ -52,13 +52,9 @@ func TestDeletedKafkaTopicSkipsTopicDeletionIfItsKafkaIsGoneOrTerminating(t *tes
 			setUp:        func(e *env) { e.createKafka("foregroundDeletion"); e.deleteKafka() },
 			wantOrphaned: 1,
 		},
-		"it is not known whether the Kafka exists": {
-			setUp:     func(e *env) { e.FailRead = errors.New("timed out") },
-			wantCalls: []string{fake.DeleteTopics},
-		},
 		"the finalizer is of Strimzi's operator": {
 			setUp: func(*env) {}, edit: fake.FinalizedByStrimzi,
-			wantCalls: []string{fake.DeleteTopics},
+			wantOrphaned: 1,
 		},
 		"without finalizers": {
 			change: withoutFinalizers, setUp: func(*env) {},
@@ -97,6 +93,19 @@ func TestDeletedKafkaTopicSkipsTopicDeletionIfItsKafkaIsGoneOrTerminating(t *tes
 			e.wantNothingLeft()
 		})
 	}
+}
+
+func TestDeletionWaitsUntilItIsKnownWhetherTheKafkaExists(t *testing.T) {
+	e := newEnv(t, ofAKafka)
+	e.createKafka()
+	e.Create(aTopic("orders"))
+	e.settle()
+	e.FailRead = errors.New("timed out")
+	e.Delete("orders")
+	e.turn()
+	e.wantTopic("orders", true)
+	e.elapse(time.Minute)
+	e.wantTopic("orders", false)
 }
 
 func TestOrphaningATopicRecordsNoEventInATerminatingNamespace(t *testing.T) {

@@ -5,6 +5,7 @@ package reconcile
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -39,6 +40,8 @@ type Config struct {
 	Schema *StatusSchema
 	// Holds has the refused deletions of Kafkas. It is nil if admission is disabled.
 	Holds *deletionhold.Store
+	// KafkaOfEntry returns the Kafka that runs or ran an external cluster, if any. It takes the cluster's Kafkas that exist.
+	KafkaOfEntry func(context.Context, connection.Cluster, []*apiv1.Kafka) (types.NamespacedName, error)
 
 	// Selector limits the KafkaTopics that are reconciled. Nil selects all.
 	Selector labels.Selector
@@ -75,6 +78,8 @@ type Reconciler struct {
 	recentWrites *recentWrites
 	// factorRefusals remembers since when Kafka has answered INVALID_REPLICATION_FACTOR for a topic.
 	factorRefusals *factorRefusals
+	// goneAt has, by UID, when each resource disappeared whose topic still has to be deleted.
+	goneAt sync.Map
 }
 
 // New returns a Reconciler for the KafkaTopics of one Kafka cluster. topicIndex holds these KafkaTopics, and queue has the keys

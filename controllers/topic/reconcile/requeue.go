@@ -68,6 +68,7 @@ func (r *Reconciler) ForgetProtector(k types.NamespacedName) {
 func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
 	mustDeleteTopic, sameTopicKeys := r.index.Delete(t, unconfirmed)
 	if mustDeleteTopic {
+		r.goneAt.Store(t.UID, r.config.Clock.Now())
 		r.queue.Add(batch.PriorityChange, client.ObjectKeyFromObject(t))
 	}
 	r.queue.Add(batch.PriorityChange, sameTopicKeys...)
@@ -173,6 +174,7 @@ func (r *reconciliation) requeueItem(w *workItem) {
 		r.queue.AddAfter(w.key(), batch.PriorityResync, w.requeue.delay)
 	case w.resourceGone:
 		r.index.Forget(w.key(), w.topic.UID)
+		r.goneAt.Delete(w.topic.UID)
 		if r.index.NameOf(w.key()) != "" {
 			r.queue.Add(batch.PriorityChange, w.key()) // a newer resource with the same name was waiting for this deletion
 		}

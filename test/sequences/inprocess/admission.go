@@ -41,7 +41,7 @@ func matchesWebhook(old, object client.Object) bool {
 	case old.GetDeletionTimestamp() != nil:
 		return false
 	case object == nil:
-		return kind != apiv1.KindKafkaTopic || old.GetAnnotations()[apiv1.AnnotationManaged] != "false"
+		return true
 	}
 	return object.GetGeneration() != old.GetGeneration() ||
 		!maps.Equal(object.GetLabels(), old.GetLabels()) || !maps.Equal(object.GetAnnotations(), old.GetAnnotations())

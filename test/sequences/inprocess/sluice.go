@@ -87,7 +87,7 @@ func (s *Sluice) dial(cluster connection.Cluster) (connection.Clients, error) {
 
 // StartController starts a topic controller without any memory. stop returns when the controller has ended.
 func (s *Sluice) StartController(ctx context.Context) (stop func() error, err error) {
-	m, options := s.newManager(), topic.Options{Kafkas: true, UseFinalizers: true, DeletionHoldLease: holdLease}
+	m, options := s.newManager(), topic.Options{Kafkas: true, UseFinalizers: true, Namespace: operatorNamespace, DeletionHoldLease: holdLease}
 	for _, e := range s.Entries {
 		options.Clusters = append(options.Clusters, connection.Cluster{
 			Name: e.Name, Namespaces: e.Namespaces, BootstrapServers: e.BootstrapServers, LeadsTo: e.kafkas(),

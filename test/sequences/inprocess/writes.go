@@ -98,7 +98,7 @@ func (a *API) change(ctx context.Context, o client.Object, edit func(old client.
 		if changed.GetResourceVersion() != old.GetResourceVersion() {
 			return apierrors.NewConflict(idOf(o).resource(), o.GetName(), errModified)
 		}
-		if !equality.Semantic.DeepEqual(fieldOf(old, "Spec").Interface(), fieldOf(changed, "Spec").Interface()) {
+		if spec := fieldOf(old, "Spec"); spec.IsValid() && !equality.Semantic.DeepEqual(spec.Interface(), fieldOf(changed, "Spec").Interface()) {
 			changed.SetGeneration(old.GetGeneration() + 1)
 		}
 		if err := a.admission.review(ctx, old, changed); err != nil {

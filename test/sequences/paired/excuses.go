@@ -63,6 +63,8 @@ type deletion struct {
 	excuse Excuse
 	// excusedFrom is the earliest time at which the excuse applies.
 	excusedFrom time.Time
+	// afterKafka says that the Kafka was gone already.
+	afterKafka bool
 }
 
 func (d *deletions) beginCommand(deletesCluster bool) { d.clusterComesLater = deletesCluster }
@@ -110,10 +112,11 @@ func (w *world) noteTopicDeletion(r Resource, deleted client.Object, why deletio
 	case why == withItsFile && w.deletions.clusterComesLater && !w.kafkaIsProtected():
 		noted.excuse = FirstUnprotected
 	case why == withItsFile && w.deletions.clusterComesLater:
-		noted = deletion{FirstTooEarly, time.Now().Truncate(time.Second).Add(gracePeriod)} // a deletionTimestamp has whole seconds
+		noted = deletion{excuse: FirstTooEarly, excusedFrom: time.Now().Truncate(time.Second).Add(gracePeriod)} // a deletionTimestamp has whole seconds
 	case why == withItsFile && !w.deletions.holdEnds.IsZero() && !w.topicsAreHeld():
 		noted.excuse = AfterTheHold
 	}
+	noted.afterKafka = w.get(theKafka) == nil
 	w.deletions.byTopic[r.Topic] = noted
 }
 

@@ -1,6 +1,7 @@
 package paired
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
@@ -100,18 +101,19 @@ func (w *world) updateFaults() {
 	}
 }
 
-// removeStuckFinalizers does what a user must do if no operator can finish the deletion of a KafkaTopic, as after the deletion of
-// its cluster. Otherwise the topic would be deleted as soon as the cluster is back.
-func (w *world) removeStuckFinalizers() {
+// awaitDeletions waits for Sluice's finalizers, as kubectl does. None may remain if the Kafka is gone.
+func (w *world) awaitDeletions() {
+	hangs := func(r Resource) bool {
+		t := w.get(r)
+		return t != nil && t.GetDeletionTimestamp() != nil && w.story.operatorOf(r.File) != sequences.Strimzi
+	}
+	if !slices.ContainsFunc(allTopicResources(), hangs) {
+		return
+	}
+	w.letOperatorsWork(recoveryTime)
 	for _, r := range allTopicResources() {
-		if w.brokers.areUp && w.story.operatorOf(r.File) != "" {
-			continue
-		}
-		if t := w.get(r); t != nil && t.GetDeletionTimestamp() != nil {
-			t.SetFinalizers(nil)
-			w.must(w.sluice.API.Update(w.Context(), t))
-			w.trace("remove the finalizer of %s", r.name())
-			sleep(time.Millisecond)
+		if hangs(r) && w.get(theKafka) == nil {
+			w.violate(DeletionHangs, r.name()+" still waits, although its Kafka is gone")
 		}
 	}
 }

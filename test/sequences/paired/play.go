@@ -15,6 +15,8 @@ type Violation string
 const (
 	GuardCostRecords      Violation = "a guard made the outcome worse"
 	ProtectedLoss         Violation = "a protected topic lost records"
+	DeletionHangs         Violation = "a deletion did not finish"
+	LostWithKafka         Violation = "a topic that was deleted after its Kafka lost records"
 	HarmlessChangeBlocked Violation = "a harmless change did not arrive"
 )
 

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/test/sequences"
 )
@@ -134,8 +135,14 @@ func (w *world) removeLostRecords(name string, by cause) {
 			l.how = "the disks were deleted"
 		case t.last.ID != t.first.ID:
 			l.how, l.excuse = "the topic was deleted by "+string(by), w.deletions.excuseFor(name)
+			if by == bySluice && w.deletions.byTopic[name].afterKafka {
+				w.violate(LostWithKafka, name+" was deleted when the brokers were back")
+			}
 		case w.brokers.areUp && age+elapsed > daysKept(t.last):
 			l.how, l.excuse = fmt.Sprintf("the retention was %v days after %s", daysKept(t.last), by), t.excuseForExpiry(age+elapsed, by)
+			if slices.ContainsFunc(w.resourcesOf(name), func(t *apiv1.KafkaTopic) bool { return t.DeletionTimestamp != nil }) {
+				l.excuse = cmp.Or(l.excuse, w.deletions.excuseFor(name)) // the whole topic is waiting to be deleted
+			}
 			if by == byDefault {
 				l.newDefault = w.brokers.defaultMinutes
 			}

@@ -2,8 +2,8 @@
 //
 // A story applies and deletes whole files and Helm releases. It is played with all guards, again without the protection of the
 // Kafka, and again without admission. Of the records that existed at the start, the guarded run must keep all that either of
-// the other runs keeps, unless the loss has an Excuse. In the guarded run, protected topics must also lose nothing, and
-// harmless changes must arrive.
+// the other runs keeps, unless the loss has an Excuse. In the guarded run, protected topics must also lose nothing,
+// harmless changes must arrive, and Sluice must release the resources of a deleted Kafka and keep their topics.
 //
 // The webhooks and the topic controller are the real ones. The API server, the brokers, Strimzi, kubectl and Helm are models.
 package paired

@@ -125,7 +125,7 @@ func (w *world) execute(c command) []Resource {
 	w.reconcileCluster()
 	w.letOperatorsWork(time.Second)
 	w.endFault()
-	w.removeStuckFinalizers()
+	w.awaitDeletions()
 	w.observe(byTime)
 	return slices.Clone(w.refused)
 }
