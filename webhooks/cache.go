@@ -176,6 +176,7 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 		}
 		related.Topics = append(related.Topics, others...)
 	}
+	related.TopicsOfSameRoute = related.Topics
 	err := s.addTopicsOfOtherRoutes(ctx, &related, t, namespaces)
 	return related, err
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -88,13 +89,37 @@ func (v validator) validateDeletion(ctx context.Context, object validation.Objec
 			related, err := validation.FindRelated(ctx, v.source, o, nil /* no old version */)
 			var holdErr error
 			related.DeletionHold, holdErr = v.holdOn(ctx, o)
-			return validation.ValidateDeletion(o, related), errors.Join(err, holdErr)
+			// A refusal must not wait for more reads, because the API server accepts the deletion if the answer is late.
+			result := validation.ValidateDeletion(o, related)
+			if err = errors.Join(err, holdErr); err == nil && len(result.Refusals) == 0 && v.apiServer != nil {
+				result.Warnings = validation.ValidateDeletion(o, v.withCurrentKafka(ctx, o, related)).Warnings
+			}
+			return result, err
 		}
 	case *metav1.PartialObjectMetadata:
 		related, err := v.dependentsOf(ctx, o)
 		return validation.ValidateDeletion(o, related), err
 	}
 	return validation.ValidateDeletion(object, rule.Related{}), nil
+}
+
+// withCurrentKafka reads a topic's Kafka from the API server, because the same command may have deleted it a moment ago.
+func (v validator) withCurrentKafka(ctx context.Context, t *apiv1.KafkaTopic, related rule.Related) rule.Related {
+	ctx, cancel := context.WithTimeout(ctx, apiServerReadTimeout)
+	defer cancel()
+	related.TopicDeletion = &rule.TopicDeletion{At: time.Now()}
+	k := client.ObjectKey{Namespace: t.Namespace, Name: t.Labels[apiv1.LabelCluster]}
+	if entry := v.externalClusters.Serving(t); entry != nil {
+		var link corev1.ConfigMap
+		err := v.apiServer.Get(ctx, client.ObjectKey{Namespace: v.namespace, Name: effective.LinkConfigMap(entry.Name)}, &link)
+		if k = effective.LinkFrom(link.Data).Kafka; err != nil || !slices.Contains(entry.Kafkas, k) {
+			return related
+		}
+	}
+	if kafka, err := get[apiv1.Kafka](ctx, v.apiServer, k.Namespace, k.Name); err == nil {
+		related.Kafka, related.TopicDeletion.KafkaIsGone = kafka, kafka == nil || kafka.DeletionTimestamp != nil
+	}
+	return related
 }
 
 // How long the deletion of a Kafka or a node pool waits before it is refused, and how often it is checked.

@@ -58,8 +58,8 @@ func TestRefusedKafkaDeletionHoldsOnlyItsOwnTopicsThatWouldBeDeleted(t *testing.
 		"of another Kafka":                {"", "other/kafka/t", "", "accepted"},
 		"of a namesake of the Kafka":      {"", "my-cluster/shop/t", "", "accepted"},
 		"confirmed":                       {"", "my-cluster/kafka/t", "sluice.dev/deletion-policy: Delete", "accepted"},
-		"unmanaged":                       {"", "my-cluster/kafka/t", unmanaged, "accepted"},
-		"retained by Sluice":              {"", "my-cluster/kafka/t", retain, "accepted"},
+		"unmanaged":                       {"", "my-cluster/kafka/t", unmanaged, kept},
+		"retained by Sluice":              {"", "my-cluster/kafka/t", retain, kept},
 		"retained, which Strimzi ignores": {topicOperator, "my-cluster/kafka/t", retain, held},
 		"protected":                       {"", "my-cluster/kafka/t", protect, "refused by topic-protected-deletion"},
 	} {

@@ -77,7 +77,7 @@ func newEnv(t *testing.T, clusters []Cluster, manifests ...string) *env {
 	source := cached(t, interceptor.Funcs{}, objects...)
 	source.externalClusters = clusters
 	e := &env{t: t, api: source.reader.(client.WithWatch)}
-	e.validator = validator{source: source, cache: e.api, externalClusters: linksOf(clusters)}
+	e.validator = validator{source: source, cache: e.api, externalClusters: linksOf(clusters), namespace: "sluice"}
 	return e.replica(interceptor.Funcs{})
 }
 

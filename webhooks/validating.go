@@ -42,6 +42,8 @@ type validator struct {
 	externalClusters effective.ExternalClusters
 	// holds is nil without Options.DeletionHoldLease.
 	holds *deletionhold.Store
+	// namespace is the operator's own.
+	namespace string
 }
 
 // validateChange validates the creation or the update of an object. old is nil on creation. An error means that a related

@@ -127,7 +127,8 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	v := validator{
 		source: source, apiServer: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(), pvcsUnreadable: opts.PVCsUnreadable,
 		externalClusters: linksOf(opts.Clusters), holds: deletionhold.New(mgr.GetAPIReader(), mgr.GetClient(), opts.DeletionHoldLease),
-		opts: rule.Options{StrictConfig: opts.StrictConfig, AlterableConfigs: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
+		namespace: opts.DeletionHoldLease.Namespace,
+		opts:      rule.Options{StrictConfig: opts.StrictConfig, AlterableConfigs: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {
 		v.opts.NoCertificatesReasonAndFix = rule.CertificatesDisabled

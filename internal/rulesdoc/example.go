@@ -33,6 +33,7 @@ import (
 //	refused deletion after that of the Kafka
 //	                  the KafkaTopic that the rule refuses to delete after the deletion of its Kafka was refused
 //	warned            the object that the rule warns about
+//	warned deletion   the object whose deletion the rule warns about
 //	refused without cert-manager
 //	                  the object that the rule refuses if cert-manager is not installed
 //	fixed             the object after the fix
@@ -66,9 +67,9 @@ func parseExample(d rule.Description) (example, error) {
 			appendDocument(&e.existingYAML, text)
 		case "# before":
 			e.beforeYAML = text
-		case "# refused", "# refused deletion", "# refused deletion after that of the Kafka", "# refused without cert-manager", "# warned":
+		case "# refused", "# refused deletion", "# refused deletion after that of the Kafka", "# refused without cert-manager", "# warned", "# warned deletion":
 			appendDocument(&e.faultyYAML, text)
-			e.isRefused, e.isDeletion = comment != "# warned", strings.HasPrefix(comment, "# refused deletion")
+			e.isRefused, e.isDeletion = strings.HasPrefix(comment, "# refused"), strings.Contains(comment, " deletion")
 			e.isHeld = comment == "# refused deletion after that of the Kafka"
 			if e.isDeletion {
 				e.deletedKind = d.Kinds[0]
@@ -224,9 +225,15 @@ func (e example) validateDeletion(object string) ([]validate.Message, error) {
 		}
 	}
 	var messages []validate.Message
-	for _, f := range validation.ValidateDeletion(deleted, related).Refusals {
+	related.TopicDeletion = &rule.TopicDeletion{}
+	result := validation.ValidateDeletion(deleted, related)
+	found, severity := result.Refusals, validate.Error
+	if !e.isRefused {
+		found, severity = result.Warnings, validate.Warning
+	}
+	for _, f := range found {
 		messages = append(messages, validate.Message{
-			File: exampleFile, Severity: validate.Error, Kind: e.deletedKind, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
+			File: exampleFile, Severity: severity, Kind: e.deletedKind, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
 		})
 	}
 	return messages, nil

@@ -260,6 +260,8 @@ func (e ruleEntry) renderSection(scopeText string) string {
 	writeYAMLBlock(b, "Existing resources", e.resources)
 	writeYAMLBlock(b, "Before the update", e.beforeYAML)
 	switch {
+	case e.isDeletion && !e.isRefused:
+		writeYAMLBlock(b, "Sluice warns about the deletion of this resource", e.faultyYAML)
 	// A pod is the exception. Its rule refuses the annotation strimzi.io/delete-pod-and-pvc, which asks Strimzi to delete the
 	// pod and its PVCs. That is validated as a deletion, but what the user applies is a manifest.
 	case e.isDeletion && e.deletedKind != protection.KindPod:

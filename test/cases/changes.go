@@ -24,6 +24,8 @@ type Change struct {
 	// Errors and Warnings are names of rules, in the order of their fields.
 	Errors   []string `json:"errors"`
 	Warnings []string `json:"warnings"`
+	// AdmissionWarnings follow Warnings, and are not reported for files.
+	AdmissionWarnings []string `json:"admissionWarnings"`
 }
 
 // ShortManifest has the fields of a manifest without their nesting. A key that begins with label/ is a label, another

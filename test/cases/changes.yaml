@@ -294,9 +294,15 @@
   kafka: {}
   old: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "false"}
   warnings: [topic-protection-lifted]
+  admissionWarnings: [topic-kept]
+- name: unmanaged, deleted
+  kafka: {}
+  old: {strimzi.io/managed: "false"}
+  admissionWarnings: [topic-kept]
 - name: retained, deleted
   kafka: {sluice.dev/topics: "true"}
   old: {sluice.dev/deletion-policy: retain}
+  admissionWarnings: [topic-kept]
 - name: a shorter default
   kafka: {log.retention.hours: 168}
   newKafka: {log.retention.hours: 24}

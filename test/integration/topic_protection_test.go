@@ -51,7 +51,7 @@ func changesGetTheirVerdicts(t *testing.T, in *harness.Installation) {
 					}
 					return via.Patch(t.Context(), changed(stored, object(t, []byte(after[len(after)-1]), ns)), client.MergeFrom(stored))
 				})
-				if !slices.Equal(rulesOf(refusals), c.Errors) || !slices.Equal(rulesOf(warnings), c.Warnings) {
+				if !slices.Equal(rulesOf(refusals), c.Errors) || !slices.Equal(rulesOf(warnings), slices.Concat(c.Warnings, c.AdmissionWarnings)) {
 					return errors.Join(err, fmt.Errorf("refused with %q, warned with %q", refusals, warnings))
 				}
 				return err

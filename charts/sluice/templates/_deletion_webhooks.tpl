@@ -19,14 +19,14 @@ The side effect is to record a refusal in a Lease, so that the cluster's topics 
       oldObject != null && {{ $protected }} && {{ $managed }}
   failurePolicy: Fail
 # Another resource may protect the same topic, or the deletion of the Kafka may just have been refused.
-# The deletion of a protected resource that is unmanaged gets a warning.
+# A deletion that keeps the topic, or lifts its protection, gets a warning.
 - name: unprotected.kafkatopics
   resource: kafkatopics
   group: kafka.strimzi.io
   condition:
     name: is-not-protected
     expression: >-
-      oldObject != null && ({{ $protected }}) != ({{ $managed }})
+      oldObject != null && !({{ $protected }} && {{ $managed }})
   failurePolicy: Ignore
   timeoutSeconds: 3
 - resource: kafkas

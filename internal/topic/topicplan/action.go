@@ -82,6 +82,8 @@ type ActionPlan struct {
 	Action Action
 	// Reason is for the log.
 	Reason string
+	// KeptBecause tells the user why a deleted resource keeps its topic, and is empty if it does not.
+	KeptBecause string
 	// ReportTopicKept asks for an Event that tells the user that the topic was kept. It is set if Action is Release although the
 	// user may expect the topic to be deleted: the topic is protected, internal to Kafka, or OlderThanRelease.
 	ReportTopicKept bool

@@ -29,27 +29,32 @@ func checkDeletion(in ActionInput) (ActionPlan, bool) {
 // actionForDeletedResource decides what happens to the topic of a resource that is deleted. The action Release removes Sluice's
 // finalizer and keeps the topic. An Event tells the user about that only if the user may expect the topic to be deleted.
 func actionForDeletedResource(in ActionInput) ActionPlan {
-	manager, hasManager := Manager(in.Claims)
-	switch {
+	plan := ActionPlan{Action: Release}
+	switch manager, hasManager := Manager(in.Claims); {
 	case !in.Topic.Managed():
-		return ActionPlan{Action: Release, Reason: "it is deleted and unmanaged"}
+		plan.KeptBecause = "the resource has " + apiv1.AnnotationManaged + `: "false"`
 	case policyKeepsTopic(in.Topic):
-		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is retained"}
+		plan.KeptBecause = "the annotation " + apiv1.AnnotationDeletionPolicy + " retains it"
 	case !mayHaveManagedTopic(in):
-		return ActionPlan{Action: Release, Reason: "it is deleted and never managed its topic"}
+		plan.KeptBecause = "the resource never managed it"
 	case IsInternal(in.Topic.ClaimedName()):
-		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", ReportTopicKept: true}
+		plan.KeptBecause, plan.ReportTopicKept = "it is internal to Kafka", true
 	case len(in.Topic.ClaimedName()) > configdef.MaxStringBytes:
-		return ActionPlan{Action: Release, Reason: "it is deleted and its topic name is too long to exist in Kafka"}
+		plan.KeptBecause = "its name is too long to exist in Kafka"
 	case hasManager && !manager.Deleting && manager.Resource != keyOf(in.Topic):
-		return ActionPlan{Action: Release, Successor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
+		plan.Successor = manager.Resource
+		plan.KeptBecause = fmt.Sprintf("KafkaTopic %s also names it: deleting both resources can delete the topic", manager.Resource)
 	case in.ProtectedBy != nil:
-		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(in.ProtectedBy)), ReportTopicKept: true}
+		plan.KeptBecause, plan.ReportTopicKept = fmt.Sprintf("KafkaTopic %s protects it", keyOf(in.ProtectedBy)), true
 	case mayUndoHelmRelease(in):
-		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is older than its Helm release", ReportTopicKept: true, OlderThanRelease: true}
+		plan.ReportTopicKept, plan.OlderThanRelease = true, true
+		plan.KeptBecause = "Helm took it over with records less than a day ago: to delete it, apply the resource with " +
+			apiv1.AnnotationDeletionPolicy + ": delete, and delete that once it is ready"
 	default:
 		return ActionPlan{Action: Delete, Reason: "it is deleted"}
 	}
+	plan.Reason = "it is deleted, and its topic is kept because " + plan.KeptBecause
+	return plan
 }
 
 // OutlivesResource reports whether Sluice always keeps the topic when its resource is deleted.

@@ -42,6 +42,16 @@ var updateRules = []rule.Rule[update]{{
 	Needs:                 rule.NeedsOldObject,
 	AlwaysEnforcedBecause: "the cluster would lose its protection unnoticed",
 	Check:                 checkProtectionLifted,
+}, {
+	Name:    "kafka-adopted-by-helm",
+	Summary: "A Helm release adopts an unprotected Kafka. If the release fails, its rollback deletes the cluster.",
+	Needs:   rule.NeedsOldObject,
+	Check: func(u update) []rule.Finding {
+		if u.old == nil || Protected(u.kafka) {
+			return nil
+		}
+		return rule.CheckHelmAdoption(u.kafka.Annotations, u.old.Annotations, "the cluster")
+	},
 }}
 
 // CheckUpdate returns the findings about the protection of a Kafka; old is nil on creation.

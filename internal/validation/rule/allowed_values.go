@@ -76,3 +76,14 @@ func CheckSupported(path *field.Path, element, value string, supported ...string
 func AnnotationPath(name string) *field.Path {
 	return field.NewPath("metadata", "annotations").Key(name)
 }
+
+// CheckHelmAdoption warns if an update gives an unprotected resource to a Helm release. Helm undoes a failed release by deleting
+// the resources that its previous revision lacks, even if they are older than the release. lost is what that would delete.
+func CheckHelmAdoption(annotations, old map[string]string, lost string) []Finding {
+	const release = "meta.helm.sh/release-name"
+	if annotations[release] == "" || annotations[release] == old[release] {
+		return nil
+	}
+	return []Finding{{Path: AnnotationPath(release), Message: "Helm adopts this unprotected resource, so undoing the release deletes " +
+		lost + ": annotate the resource sluice.dev/deletion-policy: protect, also in the chart"}}
+}

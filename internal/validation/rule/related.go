@@ -40,6 +40,8 @@ type Related struct {
 	ExternalClusters effective.ExternalClusters
 	// DeletionHold is set for the deletion of a KafkaTopic if the deletion of its Kafka has just been refused.
 	DeletionHold *DeletionHold
+	// TopicDeletion is set if admission has read everything that it needs to predict the deletion of a KafkaTopic.
+	TopicDeletion *TopicDeletion
 	// MayMoveReplicas reports that Sluice may reassign replicas in the external cluster to change replication factors.
 	MayMoveReplicas bool
 	// AlterableConfigs lists the topic configs that the operator may alter in the external cluster. If set, it overrides
@@ -50,6 +52,8 @@ type Related struct {
 	// Topics are the KafkaTopics of the same Kafka whose topic name equals that of the validated topic, or collides with it in
 	// Kafka's metrics. The validated topic may be among them.
 	Topics []apiv1.KafkaTopic
+	// TopicsOfSameRoute are the Topics that use the same entry as the validated topic, or none. Only they can take its topic over.
+	TopicsOfSameRoute []apiv1.KafkaTopic
 	// InPreviousCluster is set if an update changes a topic's label strimzi.io/cluster. It has the related objects in the cluster that the
 	// old label names.
 	InPreviousCluster *Related
@@ -102,6 +106,12 @@ type Related struct {
 type DeletionHold struct {
 	Kafka *apiv1.Kafka
 	Until time.Time
+}
+
+// TopicDeletion has the circumstances of a request to delete a KafkaTopic.
+type TopicDeletion struct {
+	At          time.Time
+	KafkaIsGone bool
 }
 
 // Live is what a running Kafka reports about its topics.

@@ -30,7 +30,7 @@ var deletionRules = []rule.Rule[input]{{
 	Needs:                 rule.NeedsDeleteRequest,
 	AlwaysEnforcedBecause: "the protection of the cluster would cost the records of its topics",
 	Check:                 checkDeletionWithKafka,
-}}
+}, topicKept}
 
 // liftingRules are not described again, because they share the name of protectionLifted.
 var liftingRules = []rule.Rule[input]{{Name: ruleProtectionLifted, Check: checkProtectionLiftedByDeletion}}

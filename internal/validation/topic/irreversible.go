@@ -37,6 +37,7 @@ var irreversibleRules = []rule.Rule[topicUpdate]{
 	partitionsAdded,
 	protectedChange,
 	protectionLifted,
+	adoptedByHelm,
 }
 
 // topicUpdate is the input of irreversibleRules.
