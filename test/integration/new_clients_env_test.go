@@ -96,10 +96,9 @@ func (s *clientScene) create() {
 		{Name: "plain", Port: portOf(s.kafka.Bootstrap()[0]), Type: apiv1.ListenerInternal},
 		{Name: "tls", Port: portOf(s.address()), Type: apiv1.ListenerInternal, TLS: true, Authentication: &apiextensionsv1.JSON{Raw: []byte(authentication)}},
 	}
-	if !s.noGroups {
-		succeeds(s.t, json.Unmarshal([]byte(`{"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1,
-			"transaction.state.log.min.isr": 1}`), &k.Spec.Kafka.Config))
-	}
+	// The spec never shows a fault, so each cause has to come from Kafka.
+	succeeds(s.t, json.Unmarshal([]byte(`{"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1,
+		"transaction.state.log.min.isr": 1}`), &k.Spec.Kafka.Config))
 	s.await(patience, "the Kafka is admitted", func(ctx context.Context) error { return s.in.Client.Create(ctx, k) })
 	s.createPool()
 	succeeds(s.t, harness.EditStatus(ctx, s.in.Client, k, func() {
