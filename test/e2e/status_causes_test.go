@@ -150,7 +150,7 @@ func TestStatusCommandExplainsWhyAStrimziPodIsMissing(t *testing.T) {
 		report() { kubectl patch "$1" -n kafka --subresource=status --type=merge -p "status: {observedGeneration: 1, $2}"; }
 		report kafka/my-cluster 'clusterId: id, conditions: [{type: Ready, status: "True"}]'
 		report kafkanodepool/nodes 'nodeIds: [0], roles: [broker, controller]'
-		report strimzipodset/my-cluster-nodes 'conditions: [{type: Error, status: "true", message: "exceeded quota: team"}]'
+		kubectl patch strimzipodset my-cluster-nodes -n kafka --type=merge -p 'status: {conditions: [{type: Error, status: "true", message: "exceeded quota: team"}]}'
 		kubectl create configmap my-cluster-sluice-rebalance -n kafka --from-literal=state=Waiting --from-literal=since=2026-01-01T00:00:00Z`)
 	c.awaitStatus("PodNotCreated").says(podOf("nodes", 0), "exceeded quota: team").paste("get strimzipodset").paste("describe kafka")
 	c.awaitStatus("ResourceMismatch").says("offsets.topic.replication.factor")

@@ -68,6 +68,7 @@ func PodSetCRD() *unstructured.Unstructured {
 			"selector": anyObject(),
 			"pods":     map[string]any{"type": "array", "items": anyObject()},
 		}},
+		"status": anyObject(),
 	}})
 }
 
