@@ -17,11 +17,11 @@ spec:
     - name: config
       expression: dyn(object).?spec.?config.orValue({})
     - name: retention
-      expression: int(string(variables.config[?"retention.ms"].orValue(0)).trim())
+      expression: int(string(variables.config[?"retention.ms"].orValue(dyn(0))).trim())
   validations:
     - expression: >-
         variables.retention >= 0 && variables.retention < 259200000 ||
-        string(variables.config[?"remote.storage.enable"].orValue(false)) == "true"
+        string(variables.config[?"remote.storage.enable"].orValue(dyn(false))) == "true"
       message: a retention of three days or more needs remote.storage.enable
       # A forced apply answers the default reason, Invalid, by deleting the resource, and with it the topic.
       reason: Forbidden
