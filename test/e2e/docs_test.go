@@ -67,6 +67,7 @@ const (
 	scaleUpHeading      = "## Scale up"
 	ownRebalanceHeading = "## Rebalance a cluster that Sluice runs"
 	trafficHeading      = "## Balance traffic on request"
+	etcdHeading         = "## After an etcd restore"
 	undoHeading         = "## Undo a run of the command"
 	lostDiskHeading     = "## Replacing a lost disk"
 	stopHeading         = "## Stop a cluster overnight"
@@ -119,6 +120,8 @@ var (
 			shows '"state":"Down".*"webhooks":{"state":"Down"'
 			sluice status -n kafka | grep 'kubectl scale' | sh
 			shows '"webhooks":{"state":"Running".*"state":"Healthy"'`},
+		{path: "docs/guides/recovery.md", from: etcdHeading, after: `
+			timeout 300 sh -c 'until kubectl annotate kafkatopic orders -n kafka --dry-run=server checked=true; do sleep 1; done'`},
 		{path: "docs/guides/replication-factor.md", after: `
 			kubectl wait kafkatopic orders -n kafka --for=jsonpath='{.status.replicas}'=2 --timeout=5m`},
 		{path: "docs/reference/topics.md", from: "## Handing a topic over to another resource", before: `
@@ -159,7 +162,7 @@ var (
 		{path: "docs/reference/rebalancing.md"},
 		{path: "docs/guides/keeping-balanced.md", until: trafficHeading},
 		{path: "docs/guides/rebalance-command.md"},
-		{path: "docs/guides/recovery.md", prepare: loseControllerDisks, before: `
+		{path: "docs/guides/recovery.md", until: etcdHeading, prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \
 				--for=jsonpath='{.status.initContainerStatuses[?(@.name=="await-metadata")].state.running.startedAt}'
 			kubectl wait kafka my-cluster -n kafka --for=condition=Ready=False --timeout=5m`},
