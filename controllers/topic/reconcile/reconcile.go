@@ -79,7 +79,7 @@ type Reconciler struct {
 	// factorRefusals remembers since when Kafka has answered INVALID_REPLICATION_FACTOR for a topic.
 	factorRefusals *factorRefusals
 	// goneAt has, by UID, when each resource disappeared whose topic still has to be deleted.
-	goneAt sync.Map
+	goneAt *sync.Map
 }
 
 // New returns a Reconciler for the KafkaTopics of one Kafka cluster. topicIndex holds these KafkaTopics, and queue has the keys
@@ -87,7 +87,7 @@ type Reconciler struct {
 func New(config *Config, topicIndex *index.Index, queue *batch.Queue[types.NamespacedName], monitor Monitor) *Reconciler {
 	return &Reconciler{
 		config: config, index: topicIndex, queue: queue, monitor: monitor,
-		recentWrites: newRecentWrites(), factorRefusals: &factorRefusals{},
+		recentWrites: newRecentWrites(), factorRefusals: &factorRefusals{}, goneAt: &sync.Map{},
 	}
 }
 

@@ -157,7 +157,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 	state := &reconciliation{
 		config: r.config, cluster: cluster, monitor: r.monitor, index: r.index, queue: r.queue, recentWrites: r.recentWrites,
 		heartbeat: heartbeat, now: r.config.Clock.Now(), statusFieldsInCRD: r.config.Schema.Kept(),
-		factorRefusals: r.factorRefusals, goneAt: &r.goneAt,
+		factorRefusals: r.factorRefusals, goneAt: r.goneAt,
 	}
 	for s := range subjects {
 		s.Now = state.now
