@@ -206,6 +206,17 @@ func (n *Nodes) Connect(ctx context.Context, pod types.NamespacedName) error {
 	return n.command(ctx, "connect", pod)
 }
 
+// BreakTunnels closes the port-forwards to a pod, and makes new ones fail until RepairTunnels, as if the API server could not
+// reach the kubelet. The pod keeps running, and other pods still reach it.
+func (n *Nodes) BreakTunnels(ctx context.Context, pod types.NamespacedName) error {
+	return n.command(ctx, "break", pod)
+}
+
+// RepairTunnels lets new port-forwards to a pod succeed again.
+func (n *Nodes) RepairTunnels(ctx context.Context, pod types.NamespacedName) error {
+	return n.command(ctx, "repair", pod)
+}
+
 func (n *Nodes) command(ctx context.Context, command string, pod types.NamespacedName) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://node-agent/"+command+"/"+pod.String(), nil)
 	if err != nil {

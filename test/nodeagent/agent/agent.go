@@ -76,8 +76,8 @@ type Agent struct {
 	services listers.ServiceLister
 
 	toBind, toStore, toName *signal
-	// execPort is where the API server asks for commands to be run.
-	execPort int32
+	// kubeletPort is where the API server asks for commands, logs and port-forwards.
+	kubeletPort int32
 	// bound has the nodes that bindPods chose, which the cache may not show yet.
 	bound map[types.UID]string
 
@@ -86,6 +86,9 @@ type Agent struct {
 	held    map[types.NamespacedName]bool
 	lastIP  uint32
 	running sync.WaitGroup
+	// tunnels are the open port-forwards, with their pods.
+	tunnels       map[net.Conn]types.NamespacedName
+	brokenTunnels map[types.NamespacedName]bool
 }
 
 // New makes an agent.
@@ -94,6 +97,7 @@ func New(c Config) *Agent {
 		Config: c,
 		toBind: newSignal(), toStore: newSignal(), toName: newSignal(),
 		workers: map[types.UID]*worker{}, held: map[types.NamespacedName]bool{}, bound: map[types.UID]string{},
+		tunnels: map[net.Conn]types.NamespacedName{}, brokenTunnels: map[types.NamespacedName]bool{},
 	}
 }
 
@@ -122,7 +126,7 @@ func (a *Agent) Run(ctx context.Context, ready func()) error {
 			return err
 		}
 	}
-	execs, err := a.listenForExecs(ctx)
+	kubelet, err := a.listenAsKubelet(ctx)
 	if err != nil {
 		return err
 	}
@@ -132,7 +136,7 @@ func (a *Agent) Run(ctx context.Context, ready func()) error {
 	factory.Start(ctx.Done())
 	factory.WaitForCacheSync(ctx.Done())
 	group.Go(func() error { return a.beat(ctx) })
-	group.Go(func() error { return a.serveExecs(ctx, execs) })
+	group.Go(func() error { return a.serveKubelet(ctx, kubelet) })
 	group.Go(func() error { return a.toBind.each(ctx, a.bindPods) })
 	group.Go(func() error { return a.toStore.each(ctx, a.syncClaims) })
 	group.Go(func() error { return a.toName.each(ctx, a.writeHosts) })

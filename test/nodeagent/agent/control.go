@@ -24,6 +24,8 @@ import (
 //	resume      let them go on
 //	disconnect  take the pod off the network
 //	connect     put it back
+//	break       close the pod's port-forwards, and drop the requests for new ones
+//	repair      serve its port-forwards again
 //
 // A command has been done when it is answered.
 func (a *Agent) ServeControl(ctx context.Context, socket string) error {
@@ -44,6 +46,9 @@ func (a *Agent) ServeControl(ctx context.Context, socket string) error {
 // serve answers requests until the context is done.
 func serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute}
+	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		return context.WithValue(ctx, connectionKey{}, conn)
+	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -71,6 +76,9 @@ func (a *Agent) command(ctx context.Context, command string, pod types.Namespace
 		return a.signal(pod, syscall.SIGSTOP)
 	case "resume":
 		return a.signal(pod, syscall.SIGCONT)
+	case "break", "repair":
+		a.setTunnelsBroken(pod, command == "break")
+		return nil
 	case "disconnect", "connect":
 		w := a.worker(pod)
 		if w == nil {

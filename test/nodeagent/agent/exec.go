@@ -21,13 +21,13 @@ import (
 	"github.com/sluice-kafka/sluice/test/nodeagent/sandbox"
 )
 
-// execIdle is when a command without input and output loses its connection, as with a
+// streamIdle is when a command or a port-forward without traffic loses its connection, as with a
 // kubelet.
-const execIdle = 4 * time.Hour
+const streamIdle = 4 * time.Hour
 
-// listenForExecs opens the port of a kubelet. The API server does not verify its certificate
+// listenAsKubelet opens the port of a kubelet. The API server does not verify its certificate
 // unless it is configured to.
-func (a *Agent) listenForExecs(ctx context.Context) (net.Listener, error) {
+func (a *Agent) listenAsKubelet(ctx context.Context) (net.Listener, error) {
 	host := a.Network.Gateway.IP.String()
 	certificate, key, err := cert.GenerateSelfSignedCertKey(host, nil, nil)
 	if err != nil {
@@ -39,14 +39,14 @@ func (a *Agent) listenForExecs(ctx context.Context) (net.Listener, error) {
 	}
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
 	if err != nil {
-		return nil, fmt.Errorf("listening for commands of kubectl exec: %w", err)
+		return nil, fmt.Errorf("listening on the kubelet's port: %w", err)
 	}
-	a.execPort = int32(listener.Addr().(*net.TCPAddr).Port)
+	a.kubeletPort = int32(listener.Addr().(*net.TCPAddr).Port)
 	return tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{pair}}), nil
 }
 
-// serveExecs runs the commands of `kubectl exec`. There are no terminals.
-func (a *Agent) serveExecs(ctx context.Context, listener net.Listener) error {
+// serveKubelet serves `kubectl exec`, `kubectl logs` and `kubectl port-forward`. There are no terminals.
+func (a *Agent) serveKubelet(ctx context.Context, listener net.Listener) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/exec/{namespace}/{pod}/{container}", func(out http.ResponseWriter, req *http.Request) {
 		streams, err := remotecommand.NewOptions(req)
@@ -56,9 +56,10 @@ func (a *Agent) serveExecs(ctx context.Context, listener net.Listener) error {
 		}
 		in := execution{Agent: a, pod: types.NamespacedName{Namespace: req.PathValue("namespace"), Name: req.PathValue("pod")}}
 		remotecommand.ServeExec(out, req, in, in.pod.Name, "", req.PathValue("container"), req.Form["command"], streams,
-			execIdle, remotecommand.DefaultStreamCreationTimeout, remotecommand.SupportedStreamingProtocols)
+			streamIdle, remotecommand.DefaultStreamCreationTimeout, remotecommand.SupportedStreamingProtocols)
 	})
 	mux.HandleFunc("/containerLogs/{namespace}/{pod}/{container}", a.serveLog)
+	mux.HandleFunc("/portForward/{namespace}/{pod}", a.servePortForward)
 	return serve(ctx, listener, mux)
 }
 

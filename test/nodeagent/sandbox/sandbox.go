@@ -9,6 +9,7 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -156,6 +157,42 @@ func (s *Sandbox) SetConnected(connected bool) error {
 		return netlink.LinkSetUp(s.link)
 	}
 	return netlink.LinkSetDown(s.link)
+}
+
+// DialLocalhost connects to a port on the pod's loopback device, with IPv4 or else with IPv6.
+func (s *Sandbox) DialLocalhost(ctx context.Context, port int32) (net.Conn, error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	own, err := netns.Get()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = own.Close() }()
+	pod, err := netns.GetFromPid(s.pid)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = pod.Close() }()
+	if err := netns.Set(pod); err != nil {
+		return nil, fmt.Errorf("joining the pod's network: %w", err)
+	}
+	defer func() {
+		// The thread must return to its own network namespace, and must not exit. See attributes for the reason.
+		if err := netns.Set(own); err != nil {
+			panic(err)
+		}
+	}()
+	// Go dials a literal address on the calling thread, but may dial a name on another thread.
+	var dialer net.Dialer
+	conn, err4 := dialer.DialContext(ctx, "tcp4", fmt.Sprintf("127.0.0.1:%d", port))
+	if err4 == nil {
+		return conn, nil
+	}
+	conn, err6 := dialer.DialContext(ctx, "tcp6", fmt.Sprintf("[::1]:%d", port))
+	if err6 != nil {
+		return nil, fmt.Errorf("IPv4: %w IPv6 %w", err4, err6)
+	}
+	return conn, nil
 }
 
 // Close ends the sandbox; its address is free then.
