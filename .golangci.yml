@@ -88,6 +88,7 @@ linters:
             - "!**/internal/kube/podsets/**"
             - "!**/internal/kube/reach/**"
             - "!**/internal/kube/served/**"
+            - "!**/internal/kube/tunnel/**"
             - "!**/internal/kube/brokerhosts/**"
             - "!$test"
           deny:

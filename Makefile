@@ -247,7 +247,7 @@ pictures: $(FREEZE) build ## Render the pictures in docs/images from the command
 
 # No test depends on the results. Run benchmarks on an otherwise idle machine.
 .PHONY: bench bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic bench-fleet
-bench: bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic bench-fleet ## Run all benchmarks, and print the results with the machine
+bench: bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic bench-fleet bench-by-name ## Run all benchmarks, and print the results with the machine
 
 BENCHFLAGS ?=
 bench-admission: ## Measure admission alone and through a real API server; BENCHFLAGS=-h explains
@@ -271,6 +271,10 @@ bench-encryption: ## Compare clusters with and without TLS; BENCH_ENCRYPTION_FLA
 BENCH_MEMORY_FLAGS ?=
 bench-memory: ## Measure what large objects with Sluice's labels cost the operator; BENCH_MEMORY_FLAGS=-h explains
 	go run ./test/bench/memory $(BENCH_MEMORY_FLAGS)
+
+.PHONY: bench-by-name
+bench-by-name: ## Compare sluice check through port-forwards with a direct connection
+	go test -run '^$$' -bench CheckByName -benchtime 9x ./test/integration
 
 BENCH_TRAFFIC_FLAGS ?=
 bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice; BENCH_TRAFFIC_FLAGS=-h explains

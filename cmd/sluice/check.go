@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -27,7 +26,7 @@ type checkOptions struct {
 func newCheckCommand() *cobra.Command {
 	opts := checkOptions{connection: connectionFlags{readOnly: true}}
 	cmd := &cobra.Command{
-		Use:     checkCommandName + " --bootstrap-server HOST:PORT",
+		Use:     checkCommandName + connectionUsage,
 		Short:   "Show what is broken, and what would break next",
 		GroupID: groupKafka,
 		Long: `Shows what is broken now, and which partitions would go offline or reject writes
@@ -41,12 +40,11 @@ On all topics, it needs both DESCRIBE and DESCRIBE_CONFIGS.
 
 Exit codes: 0 if it checked everything and found no problem, 1 if it found a
 problem, 2 if it could not run, and 3 if it could not see everything.`,
-		Example: "  sluice check --bootstrap-server kafka:9092\n" +
-			"  sluice check --bootstrap-server kafka:9092 --without-brokers 3,4\n" +
+		Example: "  sluice check my-cluster -n kafka\n" +
+			"  sluice check my-cluster -n kafka --without-brokers 3,4\n" +
 			"  sluice check --bootstrap-server kafka:9092 --without-rack b -o json",
-		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()),
+			if err := cmp.Or(opts.connection.require(cmd), refuseEmptyFlags(cmd.Flags()),
 				parseOutputFormat(&opts.Output, check.Formats), opts.parseRack(), opts.parseTopics(),
 				parsePercent("--disk-limit", opts.diskLimit, &opts.DiskLimit)); err != nil {
 				return err
@@ -57,7 +55,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 		},
 	}
 	f := cmd.Flags()
-	opts.connection.addTo(f)
+	opts.connection.addTo(cmd)
 	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers or controllers with these `IDS`, such as 3,4 or 3-5")
 	f.StringArrayVar(&opts.racks, "without-rack", nil, "only check what would break without the brokers of this `RACK`")
 	f.StringArrayVar(&opts.ExcludedTopics, "exclude-topics", nil, "do not check these `TOPICS`: names or regular expressions, separated by commas")
@@ -87,16 +85,14 @@ func (o *checkOptions) parseTopics() (err error) {
 }
 
 func runCheck(cmd *cobra.Command, opts checkOptions) error {
-	client, err := opts.connection.newClient("sluice-check", cmd.ErrOrStderr())
+	conn, err := opts.connection.connect(cmd)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	// The report suggests follow-up commands, which repeat the program name and the connection flags of this command.
-	opts.Program = strings.Fields(cmd.Root().CommandPath())
-	opts.ConnectionArgs = opts.connection.arguments()
+	defer conn.client.Close()
+	opts.Connection = conn.Connection
 	if opts.Output == check.FormatTable { // no progress with -o json, since scripts may parse stdout and stderr together
 		opts.Progress = cmd.ErrOrStderr()
 	}
-	return kafka.Explain(check.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout()))
+	return kafka.Explain(check.Run(cmd.Context(), conn.client, opts.Options, cmd.OutOrStdout()))
 }

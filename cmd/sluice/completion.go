@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -22,7 +24,6 @@ func completeFlagWithFunc(cmd *cobra.Command, flag string, values cobra.Completi
 }
 
 // disableFileCompletionForNonPaths turns off the completion of file names, except for flags and arguments that take a path.
-// Completion never contacts a cluster, so that the Tab key always responds immediately.
 func disableFileCompletionForNonPaths(cmd *cobra.Command) {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
@@ -77,4 +78,31 @@ func completeKubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Com
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	return slices.Sorted(maps.Keys(config.Contexts)), cobra.ShellCompDirectiveNoFileComp
+}
+
+// completionTimeout keeps the Tab key responsive if the API server is not.
+const completionTimeout = 3 * time.Second
+
+func completeKafkaArgument(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return completeKafkas(cmd, args, typed)
+}
+
+func completeKafkas(cmd *cobra.Command, _ []string, _ string) (names []cobra.Completion, _ cobra.ShellCompDirective) {
+	cluster, namespace, err := openForKafka(cmd)
+	if err != nil || cmd.Flags().Changed("bootstrap-server") {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	found := make(chan []metav1.PartialObjectMetadata, 1)
+	go func() { found <- cluster.Kafkas(cmd.Context(), namespace) }() // API discovery ignores the context
+	select {
+	case kafkas := <-found:
+		for _, k := range kafkas {
+			names = append(names, k.Name)
+		}
+	case <-time.After(completionTimeout):
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
 }

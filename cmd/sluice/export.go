@@ -30,7 +30,7 @@ type exportOptions struct {
 func newExportCommand() *cobra.Command {
 	opts := exportOptions{connection: connectionFlags{readOnly: true}}
 	cmd := &cobra.Command{
-		Use:     exportCommandName + " --bootstrap-server HOST:PORT --cluster NAME",
+		Use:     exportCommandName + " (NAME | --bootstrap-server HOST:PORT --cluster NAME)",
 		Short:   "Print existing topics as KafkaTopic manifests",
 		GroupID: groupKafka,
 		Long: `Prints a protected KafkaTopic for each topic, with its partitions, its replicas
@@ -45,12 +45,11 @@ It only reads, and needs DESCRIBE and DESCRIBE_CONFIGS on the topics.
 
 Exit codes: 0 if it exported all topics that it could list, 2 if it could not
 run, and 3 if it left out topics whose configs it could not read.`,
-		Example: "  sluice export --bootstrap-server kafka:9092 --cluster my-cluster > topics.yaml\n" +
+		Example: "  sluice export my-cluster -n kafka > topics.yaml\n" +
 			"  sluice export --bootstrap-server kafka:9092 --cluster my-cluster \\\n" +
 			"    --topics 'shop\\..*' -n shop --output-dir topics/",
-		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()), opts.parseFlags()); err != nil {
+			if err := cmp.Or(opts.connection.require(cmd), refuseEmptyFlags(cmd.Flags()), opts.parseFlags()); err != nil {
 				return err
 			}
 			// Errors from here on are wrapped in runError. A bare error counts as a usage error, and is printed with a hint at
@@ -59,19 +58,19 @@ run, and 3 if it left out topics whose configs it could not read.`,
 		},
 	}
 	f := cmd.Flags()
-	opts.connection.addTo(f)
-	f.StringVar(&opts.Cluster, "cluster", "", "`NAME` of the Kafka resource or external cluster, for the label strimzi.io/cluster")
+	f.StringVar(&opts.Cluster, "cluster", "", "`NAME` of the Kafka resource or external cluster, for the label strimzi.io/cluster (default: the argument)")
 	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace to write into the manifests")
 	f.StringArrayVar(&opts.Scope.Topics, "topics", nil, "export only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&opts.Scope.ExcludedTopics, "exclude-topics", nil, "skip these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.Folder, "output-dir", "", "write one file for each topic into the folder at this `PATH`; existing files are kept")
 	f.Var(&singleFileFlag{&opts.policyFile}, "policies", "YAML `FILE` with the policies of an external cluster; the manifests then also state the inherited values that the policies limit")
+	opts.connection.addTo(cmd)
 	return cmd
 }
 
 // parseFlags validates --cluster and --namespace, and splits the topic lists into their entries.
 func (o *exportOptions) parseFlags() error {
-	switch {
+	switch o.Cluster = cmp.Or(o.Cluster, o.connection.name); {
 	case o.Cluster == "":
 		return errors.New("--cluster is missing: name the Kafka resource or the external cluster that the topics belong to")
 	case len(validation.IsValidLabelValue(o.Cluster)) > 0:
@@ -96,11 +95,11 @@ func runExport(cmd *cobra.Command, opts exportOptions) (err error) {
 			return fmt.Errorf("--namespace is missing, and the policy %s depends on it: name the namespace that the manifests are for", p.Name)
 		}
 	}
-	client, err := opts.connection.newClient("sluice-export", cmd.ErrOrStderr())
+	conn, err := opts.connection.connect(cmd)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
+	defer conn.client.Close()
 	// kafka.Explain shortens a connection error for display. It returns other errors, and nil, unchanged.
-	return kafka.Explain(export.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout(), cmd.ErrOrStderr()))
+	return kafka.Explain(export.Run(cmd.Context(), conn.client, opts.Options, cmd.OutOrStdout(), cmd.ErrOrStderr()))
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // The sluice binary also works as a kubectl plugin if it is installed under these names. kubectl runs pluginProgram for `kubectl
@@ -38,4 +39,20 @@ func usePluginNameInHelp(root *cobra.Command, program string) {
 		rename := strings.NewReplacer(" sluice "+cmd.Name(), " "+cmd.CommandPath())
 		cmd.Long, cmd.Example, root.Example = rename.Replace(cmd.Long), rename.Replace(cmd.Example), rename.Replace(root.Example)
 	}
+}
+
+// kubeFlags select a Kubernetes cluster, as they do for kubectl.
+type kubeFlags struct{ kubeconfig, kubeContext string }
+
+func (k *kubeFlags) addTo(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "kube-context" { // also accept the name that this flag has in sluice validate
+			return "context"
+		}
+		return pflag.NormalizedName(name)
+	})
+	f.StringVar(&k.kubeContext, "context", "", "`NAME` of the context in the kubeconfig (default: the current one)")
+	f.StringVar(&k.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG, else ~/.kube/config)")
+	completeFlagWithFunc(cmd, "context", completeKubeContexts)
 }

@@ -70,9 +70,9 @@ replicas to drain, fill or balance brokers. In Kubernetes, its operator checks
 resources at kubectl apply, and moves replicas when a cluster is scaled.`,
 		Example: `  sluice validate -R manifests/
   sluice status -A
-  sluice check --bootstrap-server kafka:9092
-  sluice top --bootstrap-server kafka:9092
-  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3 --dry-run`,
+  sluice check my-cluster -n kafka
+  sluice top my-cluster -n kafka
+  sluice rebalance my-cluster -n kafka --remove-brokers 3 --dry-run`,
 		Version: currentVersion(),
 		// Turn off cobra's own error output, because the function execute prints errors and suggestions itself.
 		SilenceErrors:              true,
@@ -85,7 +85,7 @@ resources at kubectl apply, and moves replicas when a cluster is scaled.`,
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
 	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(),
-		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyMetricsExporterCommand(), newVersionCommand())
+		newExportCommand(), newClientPropertiesCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyMetricsExporterCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		disableFileCompletionForNonPaths(cmd)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 	"time"
 
@@ -22,7 +21,7 @@ const rebalanceCommandName = "rebalance"
 func newRebalanceCommand() *cobra.Command {
 	var opts rebalanceOptions
 	cmd := &cobra.Command{
-		Use:        rebalanceCommandName + " --bootstrap-server HOST:PORT",
+		Use:        rebalanceCommandName + connectionUsage,
 		Short:      "Drain, fill or balance brokers, and roll that back",
 		GroupID:    groupKafka,
 		SuggestFor: []string{"reassign", "drain", "balance", "rollback"},
@@ -40,22 +39,21 @@ Exits with 0 if Kafka shows that the goal is met, with 1 if work remains or the
 result is unknown, and with 2 if it could not run. Skew that remains after
 balancing the whole cluster is only a warning.`,
 		Example: `  # See what it takes to drain two brokers, then do it
-  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4 --dry-run
-  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4
+  sluice rebalance my-cluster -n kafka --remove-brokers 3,4 --dry-run
+  sluice rebalance my-cluster -n kafka --remove-brokers 3,4
 
   # Fill a new broker, slowly
-  sluice rebalance --bootstrap-server kafka:9092 --add-brokers 5 --throttle 50MB
+  sluice rebalance my-cluster -n kafka --add-brokers 5 --throttle 50MB
 
   # Give a topic three replicas
-  sluice rebalance --bootstrap-server kafka:9092 \
+  sluice rebalance my-cluster -n kafka \
     --topics orders --replication-factor 3
 
   # Relieve a busy broker without copying data
-  sluice rebalance --bootstrap-server kafka:9092 --traffic --leaders-only
+  sluice rebalance my-cluster -n kafka --traffic --leaders-only
 
   # Run a reviewed plan, or a rollback file
   sluice rebalance --bootstrap-server kafka:9092 --execute plan.json`,
-		Args: refusePositionalArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := opts.parseFlags(cmd); err != nil {
 				return err
@@ -83,13 +81,13 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 		return rebalance.PlanOffline(opts.fromSnapshot, opts.Options, console)
 	}
 	opts.connection.readOnly = opts.DryRun
-	client, err := opts.connection.newClient("sluice-rebalance", cmd.ErrOrStderr())
+	conn, err := opts.connection.connect(cmd)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
+	defer conn.client.Close()
 	if opts.DryRun {
-		if err := client.CheckVersionForMoves(cmd.Context()); errors.Is(err, kafka.ErrUnsupportedVersion) {
+		if err := conn.client.CheckVersionForMoves(cmd.Context()); errors.Is(err, kafka.ErrUnsupportedVersion) {
 			cmd.PrintErrln("Warning: Sluice cannot move replicas in this cluster, which does not report the size of its disks or may ignore throttles.")
 		}
 	}
@@ -97,8 +95,11 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 	// and kill this process before it has cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
 	stopCtx, abandonCtx := stopAndAbandonContexts(cmd.Context())
-	opts.Invocation = append(strings.Fields(cmd.CommandPath()), opts.connection.arguments()...)
-	command := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, ExitNowCtx: abandonCtx}
+	opts.Connection = conn.Connection
+	command := rebalance.Command{Kafka: conn.client, Options: opts.Options, Console: console, ExitNowCtx: abandonCtx}
+	if conn.byName != nil {
+		command.ReadResources = conn.byName.RebalanceResources
+	}
 	return kafka.Explain(command.Run(stopCtx))
 }
 

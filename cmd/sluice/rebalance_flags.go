@@ -39,8 +39,7 @@ var goalFlags = []string{"remove-brokers", "add-brokers", "remove-disks", "relie
 
 func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	o.connection.addTo(f)
-	groupFlags(cmd, "Connect to Kafka", "bootstrap-server", "command-config")
+	o.connection.addTo(cmd)
 
 	f.Var(&o.removeBrokers, "remove-brokers", "move all replicas off the brokers with these `IDS`, such as 3,4 or 3-5, so that you can remove them")
 	f.Var(&o.addBrokers, "add-brokers", "move replicas only to the brokers with these `IDS`, until they hold their share")
@@ -91,11 +90,12 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 // parseFlags validates the flags, and converts them into o.Options. It returns the first mistake that it finds.
 func (o *rebalanceOptions) parseFlags(cmd *cobra.Command) error {
 	flags := cmd.Flags()
-	if !flags.Changed("bootstrap-server") && !flags.Changed("from-snapshot") {
-		return fmt.Errorf("--bootstrap-server is missing: name a broker, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
-			"%s --bootstrap-server kafka:9092 --dry-run", cmd.CommandPath())
+	if o.connection.name == "" && !flags.Changed("bootstrap-server") && !flags.Changed("from-snapshot") {
+		return fmt.Errorf("the name of a Kafka or --bootstrap-server is missing: name the cluster, or give a file with --from-snapshot. For example, this shows a plan and moves nothing:\n"+
+			"%s my-cluster -n kafka --dry-run", cmd.CommandPath())
 	}
-	if err := cmp.Or(refuseEmptyFlags(flags), refuseMutuallyExclusive(flags), refusePlanningFlagsWithExecute(flags), refuseIncompatible(flags, o)); err != nil {
+	if err := cmp.Or(refuseEmptyFlags(flags), o.connection.check(cmd, "context", "kubeconfig"),
+		refuseMutuallyExclusive(flags), refusePlanningFlagsWithExecute(flags), refuseIncompatible(flags, o)); err != nil {
 		return err
 	}
 	// parseValues relies on the checks above, so it cannot join them: cmp.Or evaluates all of its arguments.

@@ -15,7 +15,7 @@ import (
 // other flags are planning flags: they say how to make a new plan.
 var allowedWithExecute = []string{
 	"execute", "bootstrap-server", "command-config", "from-snapshot", "snapshot", "disk-limit", "throttle",
-	"dry-run", "yes", "stop", "plan", "output",
+	"dry-run", "yes", "stop", "plan", "output", "namespace", "context", "kubeconfig", "listener", "secret",
 }
 
 // refusePlanningFlagsWithExecute returns an error if --execute is combined with a planning flag, which would otherwise be

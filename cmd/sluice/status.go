@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/clock"
 
@@ -19,8 +19,8 @@ import (
 const statusCommandName = "status"
 
 type statusOptions struct {
-	kubeconfig, kubeContext string
-	allNamespaces, watch    bool
+	kubeFlags
+	allNamespaces, watch bool
 	status.Options
 }
 
@@ -53,21 +53,14 @@ Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 		},
 	}
 	f := cmd.Flags()
-	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "kube-context" { // also accept the name that this flag has in sluice validate
-			return "context"
-		}
-		return pflag.NormalizedName(name)
-	})
-	f.StringVar(&opts.kubeContext, "context", "", "`NAME` of the context in the kubeconfig (default: the current one)")
-	f.StringVar(&opts.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG, else ~/.kube/config)")
+	opts.addTo(cmd)
 	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace (default: the context's namespace)")
 	f.BoolVarP(&opts.allNamespaces, "all-namespaces", "A", false, "show the clusters in all namespaces")
 	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, needed only if that namespace is not called sluice and you lack permission to search all namespaces")
 	f.BoolVarP(&opts.watch, "watch", "w", false, "keep showing the status as it changes")
 	f.StringVarP(&opts.Output, "output", "o", status.FormatTable, "`FORMAT` of the output: "+words.OneOf(status.Formats))
 	completeFlagValues(cmd, "output", status.Formats...)
-	completeFlagWithFunc(cmd, "context", completeKubeContexts)
+	cmd.ValidArgsFunction = completeKafkaArgument
 	return cmd
 }
 
@@ -101,6 +94,9 @@ func runStatus(cmd *cobra.Command, opts statusOptions) error {
 		if flag := cmd.Flag(name); flag.Changed {
 			opts.KubectlFlags = append(opts.KubectlFlags, "--"+name+"="+flag.Value.String())
 		}
+	}
+	opts.Connection = words.Connection{
+		Program: strings.Fields(cmd.Root().CommandPath()), Args: givenFlags("--context", cluster.Context(), "--kubeconfig", opts.kubeconfig),
 	}
 	out := cmd.OutOrStdout()
 	if !opts.watch {

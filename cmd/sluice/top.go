@@ -35,7 +35,7 @@ type topOptions struct {
 func newTopCommand() *cobra.Command {
 	opts := topOptions{connection: connectionFlags{readOnly: true}}
 	cmd := &cobra.Command{
-		Use:     "top --bootstrap-server HOST:PORT",
+		Use:     "top" + connectionUsage,
 		Short:   "Show the busiest brokers, topics and consumer groups",
 		GroupID: groupKafka,
 		Long: `Estimates the traffic from offsets, log sizes and consumer groups, and shows the
@@ -50,13 +50,12 @@ permission on the cluster, the topics and the consumer groups. It cannot measure
 a hosted service that does not reveal the sizes of partitions.
 
 Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
-		Example: "  sluice top --bootstrap-server kafka:9092\n" +
+		Example: "  sluice top my-cluster -n kafka\n" +
 			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
-			"  sluice top --bootstrap-server kafka:9092 --once --broker 3\n" +
-			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
-		Args: refusePositionalArgs,
+			"  sluice top my-cluster -n kafka --once --broker 3\n" +
+			"  sluice top my-cluster -n kafka --window 5m --limit 0 -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmptyFlags(cmd.Flags()),
+			if err := cmp.Or(opts.connection.require(cmd), refuseEmptyFlags(cmd.Flags()),
 				parseOutputFormat(&opts.Output, top.Formats), opts.parseFilters(), opts.Validate()); err != nil {
 				return err
 			}
@@ -64,7 +63,7 @@ Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 		},
 	}
 	f := cmd.Flags()
-	opts.connection.addTo(f)
+	opts.connection.addTo(cmd)
 	f.DurationVar(&opts.Window, "window", defaultTopWindow, "sampling `TIME`, from 5s to 24h")
 	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics, partitions and groups to list; 0 lists all")
 	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "`FORMAT` of the output: "+words.OneOf(top.Formats))
@@ -89,13 +88,13 @@ func (o *topOptions) parseFilters() error {
 }
 
 func runTop(cmd *cobra.Command, opts topOptions) error {
-	client, err := opts.connection.newClient("sluice-top", cmd.ErrOrStderr())
+	conn, err := opts.connection.connect(cmd)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	opts.Program, opts.Connection = strings.Fields(cmd.Root().CommandPath()), opts.connection.arguments()
-	command := top.Command{Kafka: top.SkipUnresponsiveBrokers(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	defer conn.client.Close()
+	opts.Connection = conn.Connection
+	command := top.Command{Kafka: top.SkipUnresponsiveBrokers(conn.client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
 	printsReport := opts.once || cmd.Flags().Changed("window") || cmd.Flags().Changed("output")
 	if !printsReport && isTerminal(cmd.InOrStdin()) && isTerminal(cmd.OutOrStdout()) && os.Getenv("TERM") != "dumb" {
 		return kafka.Explain(command.Live(cmd.Context(), cmd.InOrStdin()))

@@ -152,7 +152,7 @@ func refuseUnknownHelpTopics(root *cobra.Command) {
 	}
 }
 
-// strayArgumentError reports a positional argument that was passed to a command that takes only flags.
+// strayArgumentError reports a positional argument that the command does not take.
 type strayArgumentError string
 
 func (e strayArgumentError) Error() string {
@@ -179,6 +179,8 @@ func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
 		return fmt.Errorf("%w: write --%s=%s", e, f.Name, stray)
 	case strings.Contains(stray, ":") && cmd.Flags().Lookup("bootstrap-server") != nil && !cmd.Flags().Changed("bootstrap-server"):
 		return fmt.Errorf("%w: write %s", e, words.Command("--bootstrap-server", stray))
+	case cmd.Flag("listener") != nil && (f == nil || f.Value.Type() == "bool" || f.Name == "namespace" || (f.Name == "bootstrap-server" && !strings.Contains(stray, ":"))):
+		return fmt.Errorf("%w: give either the name of one Kafka, with its namespace in -n, or --bootstrap-server", e)
 	case f == nil || f.Value.Type() == "bool":
 		return fmt.Errorf("%w: %s takes only flags", e, cmd.CommandPath())
 	}

@@ -43,7 +43,8 @@ pools that do not match their Kafka. Each finding is printed on one line:
   FILE:LINE: error|warning: KIND/NAME: FIELD: the problem and how to fix it
 
 With --old, it warns about changes that delete records or topics. With
---bootstrap-server, it compares the topics with Kafka and counts what is lost.
+--kube-context and --cluster, or with --bootstrap-server, it compares the topics
+with Kafka and counts what is lost.
 
 With --kube-context it also reads the objects in a cluster. With -A or -n
 instead of files, it checks the resources that are stored there.
@@ -53,6 +54,7 @@ with 2 if it could not run.`,
 		Example: "  sluice validate -R topics/\n" +
 			"  helm template my-release my-chart | sluice validate -\n" +
 			"  sluice validate -f new/ --old old/\n" +
+			"  sluice validate new/ --kube-context prod -n kafka --cluster my-cluster\n" +
 			"  sluice validate -f new/ --old old/ --bootstrap-server kafka:9092\n" +
 			"  sluice validate -R -f . --exclude tests/ --exclude '*.draft.yaml'\n" +
 			"  sluice validate -R -f topics/ --policies policies.yaml\n" +
@@ -60,7 +62,7 @@ with 2 if it could not run.`,
 			"  sluice validate --kube-context prod -A",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := opts.parseFlags(cmd.Flags()); err != nil {
+			if err := cmp.Or(opts.parseFlags(cmd.Flags()), opts.connection.check(cmd)); err != nil {
 				return err
 			}
 			return runValidate(cmd, opts)
@@ -91,13 +93,16 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), "The policies are valid. To check topics against them, also name files or a cluster.")
 		return nil
 	}
-	if cmd.Flags().Changed("bootstrap-server") {
-		client, err := opts.connection.newClient("sluice-validate", cmd.ErrOrStderr())
+	if cmd.Flags().Changed("bootstrap-server") || opts.connection.name != "" {
+		conn, err := opts.connection.connect(cmd)
 		if err != nil {
 			return err
 		}
-		defer client.Close()
-		req.Kafka = &validate.Kafka{Admin: client, Name: opts.kafkaCluster, Clock: clock.RealClock{}}
+		defer conn.client.Close()
+		req.Kafka = &validate.Kafka{Admin: conn.client, Name: opts.kafkaCluster, Clock: clock.RealClock{}}
+		if conn.byName != nil && opts.connection.namespace == "" {
+			req.Kafka.Namespace = conn.byName.Name.Namespace
+		}
 	}
 	bar := &progressBar{out: cmd.ErrOrStderr()}
 	if isTerminal(cmd.ErrOrStderr()) {

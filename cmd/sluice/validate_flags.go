@@ -58,9 +58,9 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "check the resources stored in all namespaces of --kube-context, instead of files")
 	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
 
-	o.connection.addTo(f)
-	f.StringVar(&o.kafkaCluster, "cluster", "", "`NAME` of the cluster at --bootstrap-server, as in the label strimzi.io/cluster; needed if the manifests belong to several")
-	groupFlags(cmd, "Compare with a Kafka cluster", "bootstrap-server", "command-config", "cluster")
+	o.connection.addKafkaFlags(cmd)
+	f.StringVar(&o.kafkaCluster, "cluster", "", "`NAME` of the Kafka to connect to in --kube-context; with --bootstrap-server, the label strimzi.io/cluster of its manifests, if they belong to several clusters")
+	groupFlags(cmd, "Compare with a Kafka cluster", "cluster", "kafka-namespace", "listener", "secret", "bootstrap-server", "command-config")
 
 	f.Var(&singleFileFlag{&o.policyFile}, "policies", "YAML `FILE` with your own policies for topics, under the key \"policies\" as in the chart's values; without manifests, only this file is checked")
 	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
@@ -78,11 +78,15 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	completeFlagValues(cmd, "output", validate.Formats...)
 	completeFlagValues(cmd, "kafka-version", configdef.Versions()...)
 	completeFlagWithFunc(cmd, "kube-context", completeKubeContexts)
+	completeFlagWithFunc(cmd, "cluster", completeKafkas)
 }
 
 // parseFlags adds the paths from the positional arguments to the files to check, and validates the flags.
 func (o *validateOptions) parseFlags(flags *pflag.FlagSet) error {
 	o.paths = append(o.paths, flags.Args()...)
+	if o.kubeContext != "" && !flags.Changed("bootstrap-server") {
+		o.connection.name = o.kafkaCluster
+	}
 	firstPathAfter := func(name string) string { return flags.Arg(flags.Lookup(name).Value.(*patternFlag).argsBefore) }
 	switch afterExclude, afterOld := firstPathAfter("exclude"), firstPathAfter("old"); {
 	case afterExclude != "":
@@ -145,10 +149,13 @@ func (o *validateOptions) requireSomethingToCheck() error {
 
 func (o *validateOptions) checkConnection() error {
 	switch connects := len(o.connection.bootstrapServers) > 0; {
+	case o.connection.name != "" && len(o.paths) == 0:
+		return errors.New("--cluster compares files with Kafka: name a file or folder")
+	case o.connection.name != "":
 	case connects && len(o.paths) == 0:
 		return errors.New("--bootstrap-server compares files with Kafka: name a file or folder")
 	case !connects && (o.kafkaCluster != "" || o.connection.commandConfig != ""):
-		return errors.New("--cluster and --command-config need --bootstrap-server: name a broker, as in kafka:9092")
+		return errors.New("--cluster and --command-config need --bootstrap-server, or both --kube-context and --cluster: say which Kafka to compare with")
 	}
 	return nil
 }

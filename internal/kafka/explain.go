@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // requestError is the error of a request that failed as a whole. api is the name of the request in Kafka's protocol, and
@@ -52,6 +54,9 @@ const connectionClosedMessage = "the broker closed the connection"
 func (e *requestError) explain() string {
 	if errors.Is(e.cause, errNotOffered) {
 		return "the cluster does not offer the request " + e.api
+	}
+	if tunnel, ok := errors.AsType[*transport.TunnelError](e.cause); ok {
+		return tunnel.Message
 	}
 	if dns, ok := errors.AsType[*net.DNSError](e.cause); ok {
 		return fmt.Sprintf("cannot connect to %s: the host %s cannot be resolved%s", e.target, dns.Name, e.advice(dns.Name, "check its spelling"))

@@ -84,6 +84,30 @@ func (c *Client) Certificates(ctx context.Context, otherPorts []int32) (observed
 	return found, err
 }
 
+// UnreachableAddresses returns the advertised addresses, sorted, if a bootstrap server answers and none of them does.
+func (c *Client) UnreachableAddresses(ctx context.Context) (addresses []string) {
+	brokers, _ := c.advertisedBrokers(ctx)
+	for _, b := range brokers {
+		if addresses = append(addresses, joinAddress(b.Host, b.Port)); slices.Contains(c.servers.Load().brokers, joinAddress(b.Host, b.Port)) {
+			return nil
+		}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	observed.MapConcurrently(addresses, func(address string) error {
+		conn, err := (&net.Dialer{Timeout: c.timeout / 6}).DialContext(ctx, "tcp", address)
+		if err != nil {
+			return err
+		}
+		cancel()
+		return conn.Close()
+	})
+	if slices.Sort(addresses); errors.Is(ctx.Err(), context.Canceled) {
+		return nil
+	}
+	return addresses
+}
+
 func (c *Client) advertisedBrokers(ctx context.Context) (map[int32]kmsg.MetadataResponseBroker, error) {
 	ctx, cancel := c.withCallTimeout(ctx)
 	defer cancel()

@@ -9,12 +9,20 @@ import (
 // Command returns a command line for users to paste. It quotes the words so that a shell reads each as exactly one argument. Use
 // it for every printed command that contains a name, a path or a value. Put the command at the end of a message, so that no
 // punctuation is copied with it.
-func Command(words ...string) string {
-	quoted := make([]string, len(words))
+func Command(words ...string) string { return Quoted(words...).String() }
+
+// ShellLine is a command line whose words are already quoted.
+type ShellLine []string
+
+func (l ShellLine) String() string { return strings.Join(l, " ") }
+
+// Quoted is like Command, but keeps the words apart.
+func Quoted(words ...string) ShellLine {
+	quoted := make(ShellLine, len(words))
 	for i, word := range words {
 		quoted[i] = quoteForShell(word)
 	}
-	return strings.Join(quoted, " ")
+	return quoted
 }
 
 // Kubectl returns a kubectl Command for the named objects of a kind. An empty namespace is omitted, so that kubectl uses the

@@ -53,11 +53,7 @@ func (p *Page) Paragraph(prefix, text string) {
 }
 
 // Command writes a quoted command line, and wraps it with backslashes. An argument that is longer than a line is not split.
-func (p *Page) Command(indent string, args ...string) {
+func (p *Page) Command(indent string, quoted ShellLine) {
 	const continuation = ` \`
-	quoted := make([]string, len(args))
-	for i, arg := range args {
-		quoted[i] = quoteForShell(arg)
-	}
 	p.WriteString(strings.Join(wrapFields(indent, indent+"  ", quoted, PageWidth-len(continuation)), continuation+"\n") + "\n")
 }

@@ -107,7 +107,7 @@ func mountDisk(t *testing.T, dir string, size int64) {
 	t.Cleanup(func() { succeeds(t, unmount()) })
 }
 
-func succeeds(t *testing.T, err error) {
+func succeeds(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

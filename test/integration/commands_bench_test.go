@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
@@ -64,20 +65,21 @@ func BenchmarkCheckCommand(b *testing.B) {
 	for _, partitions := range []int32{10_000, 100_000} {
 		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
 			embedded := kafkatest.StartEmbedded(b, 200)
-			answerAsLargeCluster(embedded.Fake, partitions)
+			answerAsLargeCluster(embedded.Fake, partitions, func(_ int, port int32) (string, int32) { return "127.0.0.1", port })
 			measureCommand(b, `"unknown":[]`, "check", "-o", "json", "--bootstrap-server", embedded.Bootstrap()[0])
 		})
 	}
 }
 
-func answerAsLargeCluster(fake *kfake.Cluster, partitions int32) {
+func answerAsLargeCluster(fake *kfake.Cluster, partitions int32, advertise func(id int, port int32) (string, int32)) {
 	const perTopic = 10
 	var metadata kmsg.MetadataResponse
 	var registration kmsg.DescribeClusterResponse
 	for id, address := range fake.ListenAddrs() {
-		port, rack := int32(netip.MustParseAddrPort(address).Port()), fmt.Sprint("rack-", id%4)
-		metadata.Brokers = append(metadata.Brokers, kmsg.MetadataResponseBroker{NodeID: int32(id), Host: "127.0.0.1", Port: port, Rack: &rack})
-		registration.Brokers = append(registration.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: "127.0.0.1", Port: port, Rack: &rack})
+		host, port := advertise(id, int32(netip.MustParseAddrPort(address).Port()))
+		rack := fmt.Sprint("rack-", id%4)
+		metadata.Brokers = append(metadata.Brokers, kmsg.MetadataResponseBroker{NodeID: int32(id), Host: host, Port: port, Rack: &rack})
+		registration.Brokers = append(registration.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: int32(id), Host: host, Port: port, Rack: &rack})
 	}
 	registration.ClusterID, registration.EndpointType = "large", 1
 	brokers := int32(len(metadata.Brokers))
@@ -101,6 +103,9 @@ func answerAsLargeCluster(fake *kfake.Cluster, partitions int32) {
 			answer := metadata
 			if req.Topics != nil {
 				answer.Topics = nil
+			}
+			for _, probe := range req.Topics {
+				answer.Topics = append(answer.Topics, kmsg.MetadataResponseTopic{Topic: probe.Topic, ErrorCode: kerr.UnknownTopicOrPartition.Code})
 			}
 			resp = &answer
 		case *kmsg.DescribeClusterRequest:

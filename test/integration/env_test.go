@@ -35,7 +35,7 @@ func eventually(t *testing.T, check func() error) {
 }
 
 // controlPlane starts an API server that ends with the test.
-func controlPlane(t *testing.T, opts harness.ControlPlaneOptions) *harness.ControlPlane {
+func controlPlane(t testing.TB, opts harness.ControlPlaneOptions) *harness.ControlPlane {
 	t.Helper()
 	opts.Out = os.Stderr
 	opts.Dir = t.TempDir()

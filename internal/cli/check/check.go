@@ -43,10 +43,9 @@ type Options struct {
 	// ExcludedTopics are names or regular expressions, as in a placement.Scope.
 	ExcludedTopics []string
 	// DiskLimit is the disk usage, as a fraction, below which a disk is not reported as a risk. Zero selects the default.
-	DiskLimit float64
-	Output    string
-	// Program and ConnectionArgs are the program name and the connection flags to use in suggested commands.
-	Program, ConnectionArgs []string
+	DiskLimit  float64
+	Output     string
+	Connection words.Connection
 	// Progress, if set, receives a message when Kafka is slow to answer.
 	Progress io.Writer
 }

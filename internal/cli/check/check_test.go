@@ -29,7 +29,7 @@ func newCluster(brokers int, racks ...string) *simulated.Cluster {
 
 func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	t.Helper()
-	opts.Program, opts.ConnectionArgs = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
+	opts.Connection = words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}
 	var out strings.Builder
 	err := Run(t.Context(), c, opts, &out)
 	if c.Writes() > 0 {

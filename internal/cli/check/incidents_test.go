@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -28,7 +29,7 @@ var minimumOfTwo = simulated.Options{Topics: simulated.TopicConfig{MinInSync: 2}
 func result(t *testing.T, c health.Kafka, opts Options) (r Result) {
 	t.Helper()
 	opts.Output = FormatJSON
-	opts.Program, opts.ConnectionArgs = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
+	opts.Connection = words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
 		errRun := Run(t.Context(), c, opts, &out)

@@ -82,6 +82,9 @@ func (a advisor) withRemedies(findings []health.Finding) []Problem {
 	problems := make([]Problem, len(findings))
 	for i, f := range findings {
 		problems[i] = Problem{Finding: f, Remedy: f.Kind.Remedy()}
+		if f.Kind == health.BrokersNotAnswering && a.opts.Connection.Pod != nil {
+			problems[i].Remedy = "The cause may be the broker or only the port-forward to it. Look at the pod and its Kubernetes node, and check again."
+		}
 		// No command can work without an active controller, and stale metadata may show problems that are already resolved.
 		if !a.LacksActiveController() && a.StaleMetadataErr == nil {
 			a.addCommand(&problems[i])
@@ -144,10 +147,18 @@ func (a advisor) suggestMove(p *Problem, leadIn string, removedBrokers []int32, 
 		return
 	}
 	if limit := cmp.Or(a.DiskLimit, placement.DefaultDiskLimit); !a.hasDiskBelow(limit) {
-		p.Remedy += fmt.Sprintf(" No disk is below %.4g%%, so no replica can be moved: make room, or check again with a higher --disk-limit.", 100*limit)
+		p.Remedy += a.ifAllDisksWereRead(fmt.Sprintf(
+			" No disk is below %.4g%%, so no replica can be moved: make room, or check again with a higher --disk-limit.", 100*limit))
 		return
 	}
 	p.Command = p.introduceCommands(leadIn, commands...)
+}
+
+func (a advisor) ifAllDisksWereRead(statement string) string {
+	if slices.ContainsFunc(a.runningBrokers, func(id int32) bool { return !a.LogDirs[id].Known() }) {
+		return " Not all disks could be read, so it is not known where replicas can be moved."
+	}
+	return statement
 }
 
 // hasDiskBelow reports whether a running broker has a usable disk whose usage is below usageLimit, such as 0.8, or whose size is
@@ -187,7 +198,7 @@ func replicationFactor(p *observed.Partition) int { return len(p.Replicas) - len
 // replicas.
 func (a advisor) suggestFreeingDiskSpace(p *Problem) {
 	if !a.hasDiskBelow(placement.DefaultDiskLimit) {
-		p.Remedy += " No disk is below 80%."
+		p.Remedy += a.ifAllDisksWereRead(" No disk is below 80%.")
 		return
 	}
 	a.suggestMove(p, "", nil, a.rebalanceCommand(append([]string{"--relieve", "80%"}, a.excludeTopicsFlags()...)...))
@@ -290,15 +301,9 @@ func (a advisor) moveCommand(flags ...string) string {
 }
 
 func (a advisor) rebalanceCommand(flags ...string) string {
-	return words.Command(slices.Concat(a.opts.Program, []string{"rebalance"}, a.opts.ConnectionArgs, flags)...)
+	return a.opts.Connection.Sluice("rebalance", flags...).String()
 }
 
-// kafkaToolCommand returns a command line for one of Kafka's own tools, with the connection flags.
 func (a advisor) kafkaToolCommand(name string, flags ...string) string {
-	connection := slices.Clone(a.opts.ConnectionArgs)
-	// kafka-leader-election.sh accepts --command-config only from Kafka 4.2 on (KIP-1147), so use the older name of that flag.
-	if i := slices.Index(connection, "--command-config"); i >= 0 && name == "kafka-leader-election.sh" {
-		connection[i] = "--admin.config"
-	}
-	return words.Command(slices.Concat([]string{name}, connection, flags)...)
+	return a.opts.Connection.KafkaTool(name, flags...).String()
 }

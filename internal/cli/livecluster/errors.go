@@ -148,3 +148,23 @@ func lastCause(err error) string {
 	parts := strings.Split(line, ": ")
 	return parts[len(parts)-1]
 }
+
+// access is a request to the API server, in the terms of an RBAC rule. name is empty for a list.
+type access struct{ verbs, group, resource, namespace, name string }
+
+// explainAccess is explainFailure for data that a command cannot do without. It names the rule that grants a missing permission.
+func (c *Cluster) explainAccess(a access, err error) error {
+	if apierrors.IsForbidden(err) {
+		return c.missingPermission(a, err)
+	}
+	return c.explainFailure(a.resource, err)
+}
+
+func (c *Cluster) missingPermission(a access, cause error) error {
+	rule := fmt.Sprintf("apiGroups: [%q], resources: [%s], verbs: [%s]", a.group, a.resource, a.verbs)
+	if a.name != "" {
+		rule += fmt.Sprintf(", resourceNames: [%q]", a.name)
+	}
+	return explainedError{fmt.Sprintf("the user of context %q lacks a permission on %s in the namespace %s: ask for a Role with this rule, as in examples/command-role.yaml:\n- {%s}",
+		c.context, a.resource, a.namespace, rule), []error{cause}}
+}

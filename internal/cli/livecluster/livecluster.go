@@ -1,5 +1,5 @@
-// Package livecluster reads the existing objects for `sluice validate` and `sluice status` from a Kubernetes API server. It never
-// writes. For Secrets, it only checks whether they exist.
+// Package livecluster reads objects from a Kubernetes API server for the commands, and connects them to a Kafka by its name. It
+// never writes.
 package livecluster
 
 import (
@@ -11,6 +11,7 @@ import (
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -24,6 +25,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -37,6 +39,7 @@ import (
 // Cluster is a read-only client for a Kubernetes cluster.
 type Cluster struct {
 	reader    client.Client
+	config    *rest.Config
 	discovery *discovery.DiscoveryClient
 	// context and server are the kubeconfig context and the API server's address, for error messages.
 	context, server string
@@ -80,7 +83,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, admissionregistrationv1.AddToScheme,
-		storagev1.AddToScheme, apiextensionsv1.AddToScheme, apiv1.AddToScheme,
+		storagev1.AddToScheme, apiextensionsv1.AddToScheme, authorizationv1.AddToScheme, apiv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			return nil, "", fmt.Errorf("registering the API types: %w", err)
@@ -94,8 +97,11 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	if err != nil {
 		return nil, "", unusableContextError(context, err)
 	}
-	return &Cluster{reader: c, discovery: d, clock: clock, context: context, server: withoutPassword(config.Host)}, namespace, nil
+	return &Cluster{reader: c, config: config, discovery: d, clock: clock, context: context, server: withoutPassword(config.Host)}, namespace, nil
 }
+
+// Context returns the name of the kubeconfig context.
+func (c *Cluster) Context() string { return c.context }
 
 func withoutPassword(server string) string {
 	if u, err := url.Parse(server); err == nil {

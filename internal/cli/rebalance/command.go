@@ -28,7 +28,10 @@ type Command struct {
 	ExitNowCtx context.Context
 	// Clock defaults to the system clock.
 	Clock clock.Clock
+	// ReadResources is set if the user has named a Kafka resource.
+	ReadResources func(context.Context) (Resources, error)
 
+	limits limits
 	// tracker follows the state of the rebalance across all of its plans, and limits how often the command makes a new plan.
 	tracker *moves.Run
 	// userPlan is the plan that the user has passed with --execute. It is nil if the command makes its own plan.
@@ -115,6 +118,9 @@ func (c *Command) planAndExecute(ctx context.Context, file planFile) error {
 	if err != nil {
 		return err
 	}
+	if err := refuseWithoutDisks(s); err != nil {
+		return err
+	}
 	p, err := c.makeCheckedProposal(ctx, s)
 	if err != nil {
 		return err
@@ -124,6 +130,7 @@ func (c *Command) planAndExecute(ctx context.Context, file planFile) error {
 	}
 	c.warnAboutLeftoverThrottles(s)
 	c.warnAboutMetadataLogs(ctx, p.Operation)
+	c.warnAboutSleep(p)
 	if c.Options.DryRun {
 		c.Console.Stream.setSuccessOutcome(outcomePlanned)
 		return errors.Join(c.warnAboutObstacles(ctx, p), c.warnAboutOfflineMoves(s, p), checkPlanIsComplete(p))

@@ -126,6 +126,7 @@ func goalAllowingOfflineDirs(p *proposal.Proposal) goal.Goal {
 // including the steps that were already done when the proposal was made.
 func (c *Command) goalToVerify(p *proposal.Proposal) goal.Goal {
 	g := goalAllowingOfflineDirs(p)
+	g.Cordons, g.DemotedNow = c.limits.closed, c.limits.demoted
 	if c.userPlan != nil {
 		g.Operation, g.Steps = c.userPlan.Operation(), c.userPlan.Steps()
 	}

@@ -53,7 +53,7 @@ func (c *Command) removeLeftoverThrottles(ctx context.Context, file planFile) er
 		for _, id := range slices.Sorted(maps.Keys(s.Throttles.Rates)) {
 			pairs, names := describeRates(s.Throttles.Rates[id])
 			text += fmt.Sprintf("\nBroker %d has%s. Unless that is intended, run:\n    %s", id, pairs,
-				c.Options.kafkaTool("kafka-configs.sh", "--alter", "--broker", fmt.Sprint(id), "--delete-config", words.Join(names, ",")))
+				c.Options.Connection.KafkaTool("kafka-configs.sh", "--alter", "--broker", fmt.Sprint(id), "--delete-config", words.Join(names, ",")))
 		}
 		return errors.New(text)
 	}

@@ -133,7 +133,7 @@ func TestRefusalGivesCommandsForMovesWithoutAPlanFile(t *testing.T) {
 	path := filepath.Join(filepath.Dir(w.file), "sluice-moves-simulated-cluster-1234.json")
 	tool := "kafka-reassign-partitions.sh --bootstrap-server kafka:9092 --command-config 'my file' --reassignment-json-file " + path
 	for _, opts := range []rebalance.Options{stop, removal(2)} {
-		opts.Invocation = []string{"kubectl", "sluice", "rebalance", "--bootstrap-server", "kafka:9092", "--command-config", "my file"}
+		opts.Connection.Args = []string{"--bootstrap-server", "kafka:9092", "--command-config", "my file"}
 		opts.Throttle = 5_000_000
 		w.fails(opts, tool+" --execute --additional --throttle 5000000\n")
 		w.fails(opts, tool+" --cancel --preserve-throttles\n")

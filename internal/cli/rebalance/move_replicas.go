@@ -3,6 +3,7 @@ package rebalance
 import (
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -88,6 +89,7 @@ type execution struct {
 // iterate runs one iteration of the executor, and shows the progress. It returns how long to wait before the next iteration or,
 // if the execution has ended, its result.
 func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
+	r.followResources()
 	// The tracker runs the engine once, and translates its progress into the state of the rebalance, such as Moving or Blocked.
 	result := r.tracker.Move(r.ExitNowCtx, r.engine, r.settings)
 	switch {
@@ -97,7 +99,7 @@ func (r *execution) iterate() (wait time.Duration, ended bool, err error) {
 		r.view.say("%v", result.Err)
 		return 0, true, r.reportExitWithoutCleanup()
 	case result.State == moves.Blocked:
-		r.view.say("%v; trying again", result.Err)
+		r.view.say("%s; trying again", observed.Reason(result.Err))
 		wait = r.retryDelay
 		r.retryDelay = min(2*r.retryDelay, maxRetryDelay)
 		return wait, false, nil

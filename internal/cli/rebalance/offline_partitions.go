@@ -67,12 +67,8 @@ func (c *Command) sayIncomplete(ctx context.Context, p *proposal.Proposal, why s
 	}
 	c.sayResult("Not complete: %s. Offline, and so not moved: %s. Run `sluice check` to see how to get a leader back, and then run this command again.",
 		why, words.List(offline, maxListedOfflinePartitions))
-	// Invocation holds only the command and its connection flags, as in "sluice rebalance --bootstrap-server kafka:9092".
-	// Replacing one word turns it into the `sluice check` command for the same cluster.
-	if i := slices.Index(c.Options.Invocation, "rebalance"); i >= 0 {
-		// Print the suggested command without line wrapping, so that the user can copy it.
-		fmt.Fprintf(c.Console.Err, "  %s\n", words.Command(slices.Replace(slices.Clone(c.Options.Invocation), i, i+1, "check")...))
-	}
+	// Print the suggested command without line wrapping, so that the user can copy it.
+	fmt.Fprintf(c.Console.Err, "  %s\n", c.Options.Connection.Sluice("check"))
 	return ErrIncomplete
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
+	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -23,7 +24,7 @@ func TestRebalanceEndsAsIncompleteWhenOnlyOfflinePartitionsAreLeftToMove(t *test
 	for name, opts := range map[string]rebalance.Options{"a removal": removal(2), "a higher factor": factorChange(3, "events")} {
 		t.Run(name, func(t *testing.T) {
 			w := withOfflinePartition(t)
-			opts.Invocation = []string{"sluice", "rebalance", "--bootstrap-server", "kafka:9092"}
+			opts.Connection = words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}
 			w.waits = 500
 			w.ends(opts, rebalance.ErrIncomplete, "events-0 (on brokers 2, 0)", "sluice check --bootstrap-server kafka:9092")
 			if w.waits <= 0 {

@@ -40,15 +40,8 @@ type Options struct {
 	// is named after the cluster ID.
 	PlanFile string
 	// Snapshot is the file to which the brokers and partitions of the cluster are written. If it is empty, no file is written.
-	Snapshot string
-	// Invocation is the command line up to and including the connection flags, such as "sluice rebalance --bootstrap-server
-	// kafka:9092". The commands that are suggested to the user begin with it.
-	Invocation []string
-}
-
-// kafkaTool returns a command that runs one of Kafka's scripts with the connection flags of this invocation.
-func (o *Options) kafkaTool(script string, args ...string) string {
-	return words.Command(slices.Concat([]string{script}, o.Invocation[slices.Index(o.Invocation, "rebalance")+1:], args)...)
+	Snapshot   string
+	Connection words.Connection
 }
 
 // ParseRate parses the value of --throttle into bytes per second. It returns zero for an empty value.

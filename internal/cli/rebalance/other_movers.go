@@ -31,6 +31,9 @@ const maxGapBetweenMoves = 12 * time.Second
 // or a reassignment that has ended since the snapshot. The other rebalance may also have finished or been killed, so to find out,
 // observeUnlessOthersMoveReplicas waits for maxGapBetweenMoves and looks again.
 func (c *Command) observeUnlessOthersMoveReplicas(ctx context.Context) (*proposal.Snapshot, error) {
+	if err := c.respectResources(ctx); err != nil {
+		return nil, err
+	}
 	s, err := c.observe(ctx)
 	if err != nil || c.Options.DryRun || c.onlyChangesLeaders() {
 		return s, err
@@ -142,7 +145,7 @@ func (c *Command) explainOtherReassignments(others []*observed.Partition, regist
 	err := fmt.Errorf("replicas are already being moved (%s), and the reassignment of %s cannot end without %s: start the brokers that are down, or %scancel the reassignment and move all replicas off %s with:\n  %s",
 		evidence, words.NounWithNames("partition", stuck, words.DefaultListLimit), words.Brokers(downBrokers, words.All),
 		firstSteps, words.Brokers(brokersToRemove, words.All),
-		words.Command(slices.Concat(c.Options.Invocation, []string{"--remove-brokers", words.Join(brokersToRemove, ",")})...))
+		c.Options.Connection.Sluice("rebalance", "--remove-brokers", words.Join(brokersToRemove, ",")))
 	return &otherMovesError{error: err, partitions: others, hasCommand: true}
 }
 
@@ -197,7 +200,12 @@ func (c *Command) addCommandsForOtherMoves(refusal error) error {
 	if err := replaceFile(path, data); err != nil {
 		return fmt.Errorf("%w\nFor commands that cancel the moves or change their rate, %s: %w", refusal, writableFolderAdvice, err)
 	}
-	tool := c.Options.kafkaTool("kafka-reassign-partitions.sh", "--reassignment-json-file", path)
+	var tool words.ShellLine
+	if pod := c.Options.Connection.Pod; pod != nil {
+		inPod := "/tmp/" + filepath.Base(path)
+		tool, path = append(pod.Exec(true, "tee", inPod), "<", words.Command(path), ">/dev/null", "&&"), inPod
+	}
+	tool = append(tool, c.Options.Connection.KafkaTool("kafka-reassign-partitions.sh", "--reassignment-json-file", path)...)
 	return fmt.Errorf("%w\nIf the process that began the moves is gone, you can change their rate, in bytes per second:\n    %s --execute --additional --throttle %d\n"+
 		"Or you can cancel them:\n    %s --cancel --preserve-throttles\nWhen they have ended, run `sluice rebalance` with --stop to remove their throttles",
 		refusal, tool, expectedCopyRate(c.Options), tool)

@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -146,7 +147,7 @@ func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Pro
 // prepareToContinue repeats the safety checks for a saved plan. After a clean stop, all throttles in Kafka belong to others, so
 // they become the throttles to restore. A broker that does not answer keeps the rates that the plan has recorded.
 func (c *Command) prepareToContinue(ctx context.Context, saved *proposal.Proposal) error {
-	if err := c.refuseOtherMoves(ctx, saved.Steps); err != nil {
+	if err := cmp.Or(c.respectResources(ctx), c.refuseOtherMoves(ctx, saved.Steps)); err != nil {
 		return err
 	}
 	if err := c.checkMinInSync(ctx, saved.Operation.Factors); err != nil {
@@ -165,5 +166,6 @@ func (c *Command) prepareToContinue(ctx context.Context, saved *proposal.Proposa
 		maps.Copy(s.Throttles.Rates, saved.Throttles.Rates)
 		saved.Throttles, saved.CleanedUp = s.Throttles, false
 	}
+	c.warnAboutSleep(saved)
 	return c.skipDeletedTopics(ctx)
 }

@@ -33,3 +33,12 @@ func checkOperation(s *proposal.Snapshot, op placement.Operation) error {
 	}
 	return cmp.Or(checkScope(s, op), checkDemotion(s, op))
 }
+
+// refuseWithoutDisks refuses to plan if no broker has answered, because every partition would then seem to be empty.
+func refuseWithoutDisks(s *proposal.Snapshot) error {
+	unread := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.DiskReadError != "" })
+	if unread < 0 || slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return len(b.LogDirs) > 0 }) {
+		return nil
+	}
+	return fmt.Errorf("no plan can be made, because the disks of no broker could be read: %s", s.Brokers[unread].DiskReadError)
+}

@@ -211,7 +211,7 @@ func TestRebalanceSuggestsRemovingADeadBrokerThatBlocksAnotherReassignment(t *te
 			w := newWorld(t)
 			w.crawl([]int32{0, 1}, []int32{0, 3}, "0:3")
 			w.lose(3)
-			c.opts.Invocation = []string{"sluice", "rebalance"}
+			c.opts.Connection.Program = []string{"sluice"}
 			w.fails(c.opts, "\n  "+c.command)
 			w.ends(removal(c.removed...), nil, emptied)
 		})

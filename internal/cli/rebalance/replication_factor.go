@@ -37,8 +37,6 @@ func planReplicationFactorChange(s *proposal.Snapshot, op placement.Operation, f
 func checkEnoughBrokers(s *proposal.Snapshot, scope placement.Scope, factor int16) error {
 	var unusable []int32
 	for i := range s.Brokers {
-		// b.Excluded marks a broker that must get no new replicas although Kafka reports no cordon. Only the operator's
-		// snapshots set that field. This command excludes brokers through the scope, with --exclude-brokers and --to-brokers.
 		if b := &s.Brokers[i]; b.Fenced || b.Cordoned || b.Excluded || scope.ExcludesBroker(b.ID) {
 			unusable = append(unusable, b.ID)
 		}

@@ -134,9 +134,9 @@ func (c *Command) saveRollbackAndPlan(ctx context.Context, file *planFile, p *pr
 		// Print the suggested commands without line wrapping, so that the user can copy them.
 		factors, _ := c.factorsBelowMinISR(ctx, p) // after an error, the refusal of the rollback names the config
 		for _, topic := range slices.Sorted(maps.Keys(factors)) {
-			fmt.Fprintf(c.Console.Err, "  %s\n", c.Options.kafkaTool("kafka-configs.sh", "--alter", "--topic="+topic, "--add-config", fmt.Sprint("min.insync.replicas=", factors[topic])))
+			fmt.Fprintf(c.Console.Err, "  %s\n", c.Options.Connection.KafkaTool("kafka-configs.sh", "--alter", "--topic="+topic, "--add-config", fmt.Sprint("min.insync.replicas=", factors[topic])))
 		}
-		fmt.Fprintf(c.Console.Err, "  %s\n", words.Command(slices.Concat(c.Options.Invocation, []string{"--execute", c.rollback.path()})...))
+		fmt.Fprintf(c.Console.Err, "  %s\n", c.Options.Connection.Sluice("rebalance", "--execute", c.rollback.path()))
 	}
 	return nil
 }

@@ -147,5 +147,5 @@ func TestRollbackCommandsFirstLowerAMinISRThatWouldBlockTheRollback(t *testing.T
 	w := newWorld(t)
 	w.kafka.Create("single", [][]int32{{0}}, gb)
 	w.kafka.Configure("single", simulated.TopicConfig{MinInSync: 2})
-	w.ends(factorChange(3, "single|orders"), nil, "run: kafka-configs.sh --alter --topic=single --add-config min.insync.replicas=1 --execute")
+	w.ends(factorChange(3, "single|orders"), nil, "run: kafka-configs.sh --alter --topic=single --add-config min.insync.replicas=1 rebalance --execute")
 }

@@ -49,7 +49,9 @@ func PlanOffline(path string, opts Options, console Console) error {
 // observe takes a snapshot of the live cluster, adds any measured traffic, and keeps the snapshot in c.latestSnapshot. With
 // --snapshot, it also writes the snapshot to that file.
 func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
-	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock, WithoutThrottles: c.onlyChangesLeaders() && c.Options.Snapshot == ""})
+	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{
+		Clock: c.Clock, Excluded: c.limits.closed, Demoted: c.limits.demoted, WithoutThrottles: c.onlyChangesLeaders() && c.Options.Snapshot == "",
+	})
 	if err == nil {
 		s.SetTraffic(c.measuredTraffic)
 	}

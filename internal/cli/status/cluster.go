@@ -35,6 +35,8 @@ func (c *cluster) report() ClusterReport {
 	c.addPoolsWithoutKafka(&r)
 	c.addDeletions(&r)
 	c.addTopics(&r)
+	c.completeSuggestedRebalances(r.Waiting)
+	c.completeSuggestedRebalances(r.Warnings)
 	// RebalanceOwner is the operator that moves the replicas, which need not be the operator that runs the pods (runBy). With
 	// SluiceBesideStrimzi, Strimzi runs the pods, and Sluice moves the replicas.
 	if c.isOperatorDown() && c.Kafka != nil && c.RebalanceOwner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {

@@ -151,7 +151,8 @@ func (k *fakeKubernetes) List(ctx context.Context, q Query, into ObjectList) err
 // report reads the status, and also checks that its text fits a terminal.
 func (k *fakeKubernetes) report(t *testing.T, kubectlFlags ...string) *Report {
 	t.Helper()
-	r, err := readReport(t.Context(), k, Options{Namespace: "kafka", KubectlFlags: kubectlFlags})
+	r, err := readReport(t.Context(), k, Options{Namespace: "kafka", KubectlFlags: kubectlFlags,
+		Connection: words.Connection{Program: []string{"sluice"}, Args: []string{"--context", "prod"}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,6 +46,7 @@ type input struct {
 
 // cluster holds a Kafka and the objects that refer to it with the label strimzi.io/cluster.
 type cluster struct {
+	connection words.Connection
 	// kubectl holds the namespace, and builds the commands that the report suggests.
 	kubectl
 	// Policy decides who may move replicas. Its inputs are promoted fields: c.Kafka, c.Pools, c.PodSets, and c.ObservedAt, which
@@ -155,7 +156,7 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 	clusterFor := func(namespace, name string) *cluster {
 		key := types.NamespacedName{Namespace: namespace, Name: name}
 		if byName[key] == nil {
-			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags, in.mayServeV1beta2}, name: name,
+			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags, in.mayServeV1beta2}, name: name, connection: in.Connection,
 				kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead, poolsWereRead: poolsWereRead}
 			if i := slices.IndexFunc(in.operators, func(o *operator) bool { return o.watches(namespace) }); i >= 0 {
 				c.operator = in.operators[i]

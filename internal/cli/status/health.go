@@ -76,7 +76,8 @@ func (c *cluster) whyNotMonitored() string {
 		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
 	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (RebalanceOwner).
 	case c.runBy() != runBySluice && c.RebalanceOwner() != moves.SluiceBesideStrimzi:
-		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use sluice check"
+		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use " +
+			c.sluiceStep("", "check").Command
 	case c.isOperatorDown():
 		return "the operator is not running"
 	case c.operator == nil || c.operator.state() != Running:
@@ -123,7 +124,7 @@ func (c *cluster) kubectlStepsForProblem(p health.Problem) []Step {
 	case p.Kind == health.DependsOnOneMachine, p.Kind == health.NodesInOneRack:
 		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "--output=wide")}
 	case p.Kind == health.LeftoverThrottles:
-		return []Step{{Advice: "sluice rebalance --stop removes them."}}
+		return []Step{c.sluiceStep("To do so:", "rebalance", "--stop")}
 	case p.Kind == health.CertificatesExpired, p.Kind == health.CertificatesExpiring:
 		return []Step{c.step("Read the conditions of the Kafka:", "describe", "kafka", c.name)}
 	case p.Kind == health.OffsetsTopicNotCreatable:

@@ -2,7 +2,10 @@ package status
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -12,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // This file reports on operations that move replicas or partition leaders. An operation that is making progress goes into the
@@ -151,4 +155,23 @@ func (c *cluster) stepsToCancelScaleDown() (steps []Step) {
 		}
 	}
 	return steps
+}
+
+// sluiceStep returns a step that runs a command of Sluice on this Kafka.
+func (c *cluster) sluiceStep(advice, command string, flags ...string) Step {
+	args := slices.Concat(c.connection.Program, []string{command, c.name, "-n", c.namespace}, c.connection.Args, flags)
+	return Step{Advice: advice, Command: words.Command(args...), args: args}
+}
+
+// suggestedRebalance matches the command at the end of a message of the operator, also in the form of version 0.5.0.
+var suggestedRebalance = regexp.MustCompile(`: sluice rebalance .* (--(?:add|remove)-brokers) ([\d,]+)$`)
+
+// completeSuggestedRebalances moves such commands into steps, and adds the user's context, which the operator does not know.
+func (c *cluster) completeSuggestedRebalances(items []Item) {
+	for i, item := range items {
+		if match := suggestedRebalance.FindStringSubmatch(item.Message); match != nil {
+			items[i].Message = strings.TrimSuffix(item.Message, match[0]) + " sluice rebalance"
+			items[i].Next = append(items[i].Next, c.sluiceStep("To move the replicas yourself:", "rebalance", match[1:]...))
+		}
+	}
 }

@@ -37,6 +37,8 @@ type Options struct {
 	// KubectlFlags are the user's --kubeconfig and --context flags. They are added to the suggested kubectl commands, so that
 	// these address the same Kubernetes cluster.
 	KubectlFlags []string
+	// Connection has the program and the context for the suggested commands of Sluice.
+	Connection words.Connection
 }
 
 // Run prints the status once.

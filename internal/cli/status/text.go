@@ -214,7 +214,7 @@ func (p *page) writeNewSteps(all []Step) {
 
 func (p *page) writeStep(label string, step Step) {
 	if p.writeRow(label, step.Advice); len(step.args) > 0 {
-		p.Command(labelColumn("")+"  ", step.args...)
+		p.Command(labelColumn("")+"  ", words.Quoted(step.args...))
 	}
 }
 

@@ -35,11 +35,9 @@ type Options struct {
 	Limit  int
 	Output string
 	// Broker and Topic, if set, limit the report to one broker or one topic.
-	Broker *int32
-	Topic  string
-	// Program is how the user started sluice, and Connection holds the user's flags for connecting to Kafka. Both are repeated
-	// in the commands that the output suggests.
-	Program, Connection []string
+	Broker     *int32
+	Topic      string
+	Connection words.Connection
 }
 
 // scope returns the part of the cluster that --broker and --topic select. Without these flags, it returns the zero value.

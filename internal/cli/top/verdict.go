@@ -19,7 +19,7 @@ type Verdict struct {
 	Message string `json:"message"`
 	// Command is a suggested next command, if there is one. args holds the same command as separate words.
 	Command string `json:"command,omitempty"`
-	args    []string
+	args    words.ShellLine
 }
 
 // Reasons of a verdict.
@@ -87,8 +87,8 @@ func trafficCausesOf(a *traffic.Activity, broker int32) trafficCauses {
 	return c
 }
 
-func newVerdict(reason string, command []string, format string, args ...any) Verdict {
-	return Verdict{reason, fmt.Sprintf(format, args...), words.Command(command...), command}
+func newVerdict(reason string, command words.ShellLine, format string, args ...any) Verdict {
+	return Verdict{reason, fmt.Sprintf(format, args...), command.String(), command}
 }
 
 // findVerdict returns the most important finding. In order of priority, that is an unavailable broker, a group that an open
@@ -96,16 +96,20 @@ func newVerdict(reason string, command []string, format string, args ...any) Ver
 // clusterReport must cover the whole cluster.
 func (o *observer) findVerdict(a *traffic.Activity, clusterReport *Report) Verdict {
 	for _, b := range clusterReport.Brokers {
+		if err := a.BrokerErrors[b.ID]; err != nil && !b.Down && o.Options.Connection.Pod != nil {
+			return newVerdict(BrokerUnavailable, o.Options.Connection.Sluice("check"),
+				"Kafka lists broker %d as running, but it was not reached (%s). To see more:", b.ID, observed.Reason(err))
+		}
 		// Marks are the reasons why the figures of a row are uncertain. The reason UnmeasuredBrokers means that the broker did
 		// not answer.
 		if b.Down || slices.Contains(b.Marks, traffic.UnmeasuredBrokers) {
-			return newVerdict(BrokerUnavailable, o.Options.sluiceCommand("check"),
+			return newVerdict(BrokerUnavailable, o.Options.Connection.Sluice("check"),
 				"Broker %d is down or does not answer. To see what that breaks:", b.ID)
 		}
 	}
 	p, stalled := worstStall(a)
 	if stalled.Blocked {
-		command := o.Options.kafkaToolCommand("kafka-transactions.sh", "describe-producers",
+		command := o.Options.Connection.KafkaTool("kafka-transactions.sh", "describe-producers",
 			"--topic="+p.Topic, "--partition="+idText(p.Partition))
 		return newVerdict(OpenTransaction, command,
 			"Group %s is blocked at the last stable offset of %s by an open transaction. To find its producer:",
@@ -175,7 +179,7 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 		return newVerdict(ConsumerBacklog, o.Options.groupLagCommand(group), "Group %s reads a backlog: %s from broker %d%s. To follow its lag:",
 			shortName(group), formatByteRate(backlog), broker.ID, describeBacklogReaders(a, group, broker.ID))
 	case c.replicaCatchUp >= threshold:
-		return newVerdict(ReplicaBacklog, o.Options.sluiceCommand("check"),
+		return newVerdict(ReplicaBacklog, o.Options.Connection.Sluice("check"),
 			"Replicas are catching up: %s of broker %d's traffic. To list them:", formatByteRate(c.replicaCatchUp), broker.ID)
 	case !isHot:
 		return newVerdict(Even, nil, "Traffic is spread evenly%s.", caveat)
@@ -192,14 +196,14 @@ func (o *observer) explainBusiestBroker(a *traffic.Activity, clusterReport *Repo
 func (o *observer) suggestRebalance(a *traffic.Activity, clusterReport *Report, mean float64, intro string) (_ Verdict, helps bool) {
 	switch op := o.findHelpfulRebalanceCached(a, clusterReport, mean); op.Mode {
 	case placement.BalanceLeaders:
-		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--leaders-only", "--dry-run"),
+		return newVerdict(Uneven, o.Options.Connection.Sluice("rebalance", "--traffic", "--leaders-only", "--dry-run"),
 			"%s. To preview a change of leaders:", intro), true
 	case placement.PromoteBrokers:
-		return newVerdict(DemotedBroker, o.Options.sluiceCommand("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
+		return newVerdict(DemotedBroker, o.Options.Connection.Sluice("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
 			"%s because of the demotion of %s. If the demotion is no longer needed, preview undoing it:",
 			intro, words.Brokers(op.Brokers, words.DefaultListLimit)), true
 	case placement.Full:
-		return newVerdict(Uneven, o.Options.sluiceCommand("rebalance", "--traffic", "--dry-run"),
+		return newVerdict(Uneven, o.Options.Connection.Sluice("rebalance", "--traffic", "--dry-run"),
 			"%s, and a change of leaders is not enough. To preview a rebalance:", intro), true
 	default:
 		return Verdict{}, false
@@ -227,18 +231,8 @@ func describeBacklogReaders(a *traffic.Activity, group string, broker int32) str
 	return " to " + words.NounWithNames("member", keysByTraffic(backlogs), maxNamedMembers)
 }
 
-func (o Options) sluiceCommand(args ...string) []string {
-	return slices.Concat(o.Program, args, o.Connection)
-}
-
-// kafkaToolCommand returns a command line for one of Kafka's own tools. The connection flags come first, because kafka-transactions.sh
-// accepts them only before its subcommand.
-func (o Options) kafkaToolCommand(name string, args ...string) []string {
-	return slices.Concat([]string{name}, o.Connection, args)
-}
-
-func (o Options) groupLagCommand(group string) []string {
-	return o.kafkaToolCommand("kafka-consumer-groups.sh", "--describe", "--group="+group)
+func (o Options) groupLagCommand(group string) words.ShellLine {
+	return o.Connection.KafkaTool("kafka-consumer-groups.sh", "--describe", "--group="+group)
 }
 
 func shortMemberName(m *observed.Member) string {
@@ -254,7 +248,7 @@ func shortName(name string) string { return words.CutMiddle(words.Line(name), ma
 func (v Verdict) text() string {
 	var page words.Page
 	if page.Paragraph("", v.Message); len(v.args) > 0 {
-		page.Command("  ", v.args...)
+		page.Command("  ", v.args)
 	}
 	return page.String()
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cli/top"
+	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -28,7 +29,7 @@ func withOrders(assignment [][]int32, racks ...string) *world {
 
 func (w *world) expectVerdict(t *testing.T, reason, message, command string) top.Report {
 	t.Helper()
-	r := w.report(t, top.Options{Program: []string{"sluice"}, Connection: []string{"--bootstrap-server", "kafka:9092"}})
+	r := w.report(t, top.Options{Connection: words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}})
 	if v := r.Verdict; v.Reason != reason || !strings.Contains(v.Message, message) || v.Command != command {
 		t.Errorf("got %+v, want %s with %q and %q", v, reason, message, command)
 	}
@@ -36,7 +37,7 @@ func (w *world) expectVerdict(t *testing.T, reason, message, command string) top
 }
 
 func preview(flags string) string {
-	return "sluice rebalance --traffic " + flags + "--dry-run --bootstrap-server kafka:9092"
+	return "sluice rebalance --bootstrap-server kafka:9092 --traffic " + flags + "--dry-run"
 }
 
 var orders = []string{"orders"}

@@ -25,11 +25,13 @@ type Kafka struct {
 	Admin loss.Admin
 	// Name is the value of the label strimzi.io/cluster on the cluster's topics. It may be empty if all manifests belong to one
 	// cluster.
-	Name  string
-	Clock clock.Clock
+	Name string
+	// Namespace, if set, is the namespace that the manifests of the cluster must be in.
+	Namespace string
+	Clock     clock.Clock
 }
 
-// liveKafka holds what was read from the running Kafka cluster. Without --bootstrap-server, the *liveKafka is nil.
+// liveKafka holds what was read from the running Kafka cluster. Without a connection, the *liveKafka is nil.
 type liveKafka struct {
 	Kafka
 	// cluster is used to count the records that a change would delete. state has the topics' configs and partition counts for the
@@ -124,6 +126,10 @@ func (k *liveKafka) checkClusterName(manifests []*manifest) error {
 	seen := map[string]bool{}
 	for _, m := range manifests {
 		seen[m.clusterName()] = true
+		if k.Namespace != "" && m.clusterName() == k.Name && m.object.GetNamespace() != k.Namespace {
+			return fmt.Errorf("%s is in the namespace %s, but would be compared with the Kafka in %s: name the namespace of its Kafka with --kafka-namespace",
+				words.Quote(m.name), words.Quote(m.object.GetNamespace()), k.Namespace)
+		}
 	}
 	delete(seen, "")
 	names := plainText(words.List(slices.Sorted(maps.Keys(seen)), words.DefaultListLimit))

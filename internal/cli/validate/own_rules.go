@@ -48,7 +48,7 @@ func OwnRules() []rule.Description {
 			"it, and a GitOps tool restores it, so the request is repeated. This is a warning."},
 		{Name: ruleNotCompared, Summary: "Files have changed in a way that the command does not compare, such as patches, Helm values or resources of other kinds. " +
 			"Review these files, or render both revisions and compare the results. This is a note, and the check needs `--old`."},
-		{Name: ruleKafkaNotCompared, Summary: "The cluster at `--bootstrap-server` could not be reached, or the user lacks a permission. The manifests " +
+		{Name: ruleKafkaNotCompared, Summary: "The Kafka cluster could not be reached, or the user lacks a permission. The manifests " +
 			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
 		{Name: rulePolicySkipped, Summary: "A policy depends on the namespace or the cluster of a topic, and the manifest does not name it. " +
 			"Pass the namespace with `-n`, or check the rendered manifests. This is a warning."},

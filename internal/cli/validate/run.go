@@ -253,7 +253,7 @@ func validateOne(m *manifest, s *objectSet, req Request) (messages []Message, us
 			"give the previous version in --old the same file name as this manifest"))
 	}
 	if m.oldUnreadable {
-		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: pass --bootstrap-server to compare the new manifest with the topic in Kafka"))
+		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: pass --kube-context with --cluster, or --bootstrap-server, to compare the new manifest with the topic in Kafka"))
 	}
 	// The error can be ignored, because relatedLookup works in memory and never fails. Unreadable files have been reported
 	// already.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
@@ -145,6 +146,15 @@ func (l Listeners) eligibleListeners() ([]Listener, *Problem) {
 	}
 	return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener of type internal (%s): add one",
 		l.describeNames())}
+}
+
+// DescribeRequirements says what each listener needs from a client, as in "tls needs a client certificate".
+func (l Listeners) DescribeRequirements() string {
+	var parts []string
+	for _, c := range l.all {
+		parts = append(parts, c.Name+" needs "+c.describeRequirements())
+	}
+	return strings.Join(parts, "; ")
 }
 
 // describeNames lists the names of the listeners for a message, as in "it has plain and tls".

@@ -100,6 +100,9 @@ func (l *Listener) readCustomAuthentication(authentication []byte) {
 	}
 }
 
+// Authenticates reports whether the listener tells users apart.
+func (l Listener) Authenticates() bool { return l.authentication != "" }
+
 // isSatisfiedBy reports whether the credentials include everything that the listener requires.
 func (l Listener) isSatisfiedBy(login Login) bool {
 	if l.requiresCertificate && !login.Certificate {

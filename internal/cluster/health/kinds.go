@@ -127,7 +127,7 @@ var kindInfos = map[Kind]kindInfo{
 	NewConnectionsFail:  {Unknown, false, "Correct this before the operator or a broker restarts. Other clients may be failing for the same reason."},
 	UnknownOffsetsTopic: {Unknown, true, "Grant the user DESCRIBE_CONFIGS on the cluster, or check again after a consumer group has run."},
 
-	ReassignmentsInFlight: {Healthy, false, "Wait until the reassignments end. Sluice starts no other move before that. If the process that began them is gone, sluice rebalance --stop helps to end them."},
+	ReassignmentsInFlight: {Healthy, false, "Wait until the reassignments end. The command sluice rebalance copies nothing before that, but the operator may. If the process that began them is gone, sluice rebalance --stop helps to end them."},
 	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote each demoted broker."},
 	CertificatesExpiring:  {Healthy, false, renewCertificate},
 }

@@ -41,7 +41,7 @@ func (c *Cluster) UnknownFor(outage Outage) []Finding {
 }
 
 // uncertainAvailabilityFindings returns the reasons why the availability of partitions is uncertain. Brokers in stopped are
-// assumed to stop, so they are not reported for failing to answer.
+// assumed to stop, so they are not reported for failing to answer, unless the question never reached them.
 func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
 	found := c.uncertainMetadataFindings(stopped)
 	if c.hidesReassignments {
@@ -78,7 +78,8 @@ func (c *Cluster) uncertainAvailabilityFindings(stopped []int32) findings {
 	var notAnswering []int32
 	var cause error
 	for _, b := range c.Registration.Brokers {
-		if err := c.LogDirs[b.ID].Err(); !c.answers(b.ID) && !b.Fenced && !slices.Contains(stopped, b.ID) {
+		err := c.LogDirs[b.ID].Err()
+		if !c.answers(b.ID) && !b.Fenced && (!slices.Contains(stopped, b.ID) || errors.Is(err, observed.ErrTunnelBroken)) {
 			notAnswering = append(notAnswering, b.ID)
 			cause = cmp.Or(cause, err)
 		}

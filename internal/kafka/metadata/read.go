@@ -78,7 +78,10 @@ func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum
 	}
 	probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if _, err := kafka.Partitions(probeCtx); err != nil && !errors.Is(err, observed.ErrAuthorization) {
+	switch _, err := kafka.Partitions(probeCtx); {
+	case errors.Is(err, observed.ErrTunnelBroken) && probeCtx.Err() == nil: // no broker has held the request
+		return observed.Unknown[observed.Quorum](err)
+	case err != nil && !errors.Is(err, observed.ErrAuthorization):
 		return observed.Unknown[observed.Quorum](observed.ErrNoActiveController)
 	}
 	return observed.From(kafka.Quorum(ctx))

@@ -5,6 +5,9 @@ import "errors"
 // ErrNotAsked marks a value that was not observed because nobody asked for it.
 var ErrNotAsked = errors.New("it was not asked for")
 
+// ErrTunnelBroken means that a request failed in a port-forward, which says nothing about the state of Kafka.
+var ErrTunnelBroken = errors.New("the tunnel is broken")
+
 // Value is an observed value, or the reason why it could not be observed. The zero value
 // is not observed.
 type Value[T any] struct {

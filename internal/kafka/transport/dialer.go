@@ -90,6 +90,9 @@ func (d *Dialer) dialTCP(ctx context.Context, network, address string) (*tcpConn
 		return nil, fmt.Errorf("%q is not host:port: %w", address, err)
 	}
 	dialAddress, remote, settings := address, net.Addr(nil), d.tls
+	dial := func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, dialAddress)
+	}
 	if d.hosts != nil {
 		target, err := d.hosts.Lookup(ctx, host, port)
 		if err != nil {
@@ -97,8 +100,13 @@ func (d *Dialer) dialTCP(ctx context.Context, network, address string) (*tcpConn
 		}
 		address = net.JoinHostPort(host, target.Port)
 		dialAddress, remote, settings = net.JoinHostPort(target.IP, target.Port), hostAddr(address), cmp.Or(target.TLS, d.tls)
+		if target.Dial != nil {
+			dial = target.Dial
+		}
 	}
-	conn, err := (&net.Dialer{Timeout: d.timeout}).DialContext(ctx, network, dialAddress)
+	ctx, cancel := context.WithTimeout(ctx, d.timeout)
+	defer cancel()
+	conn, err := dial(ctx)
 	if err != nil {
 		return nil, withStableAddress(err, remote)
 	}

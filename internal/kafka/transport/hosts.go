@@ -2,6 +2,8 @@ package transport
 
 import (
 	"context"
+	"errors"
+	"net"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
@@ -24,6 +26,8 @@ type Host struct {
 	// TLS, if set, replaces the client's own settings for this connection. Return the same pointer while the settings are
 	// unchanged, because the dialer parses the certificates again whenever the pointer changes.
 	TLS *security.TLS
+	// Dial, if set, opens the connection through a tunnel, and IP is not used.
+	Dial func(context.Context) (net.Conn, error)
 }
 
 // AddressError is the error for a broker address that the client did not connect to.
@@ -39,3 +43,16 @@ func (e *AddressError) Error() string { return e.Address + ": " + e.Reason.Error
 
 // Unwrap gives the reason, which may be ErrForeignAddress.
 func (e *AddressError) Unwrap() error { return e.Reason }
+
+// TunnelError says why a tunnel to a broker has failed. It matches ErrUnreachable.
+type TunnelError struct {
+	Message string
+	Cause   error
+}
+
+func (e *TunnelError) Error() string { return e.Message }
+
+// Is stands in for Unwrap, with which a network error on the way to the tunnel would be taken for an error of the broker.
+func (e *TunnelError) Is(target error) bool {
+	return target == ErrUnreachable || errors.Is(e.Cause, target)
+}

@@ -138,6 +138,9 @@ func (p *parsedTLS) verifyServerCertificate(peerCertificates []*x509.Certificate
 // classifyHandshakeError distinguishes an unreachable broker from a certificate that one side does not
 // accept.
 func (p *parsedTLS) classifyHandshakeError(address string, timeout time.Duration, err error) error {
+	if errors.As(err, new(*TunnelError)) {
+		return err
+	}
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w: %s did not answer the TLS handshake within %s; is its listener encrypted?", ErrUnreachable, address, timeout)
 	}

@@ -103,8 +103,7 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 	if len(pods) == 0 {
 		return transport.Host{}, fmt.Errorf("%w: the Kafka %s has no running pod of that name with its own IP address", ErrNoPod, h.kafka)
 	}
-	// Rotate through the pods, as a Service does, because the previous pod may have failed.
-	pod := &pods[int(h.roundRobinCounter.Add(1))%len(pods)]
+	pod := h.next(pods)
 	// A cluster migrates to TLS in stages. The stage that this pod has reached decides on the port, and whether it uses TLS.
 	port, encrypted := portForMigrationStage(port, brokerconfig.EncryptionOf(pod))
 	found := transport.Host{IP: pod.Status.PodIP, Port: port}
@@ -112,6 +111,11 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 		found.TLS, err = h.readsFor(ctx, selector).tls()
 	}
 	return found, err
+}
+
+// next rotates through the pods, as a Service does, because the previous pod may have failed.
+func (h *Hosts) next(pods []corev1.Pod) *corev1.Pod {
+	return &pods[int(h.roundRobinCounter.Add(1))%len(pods)]
 }
 
 // podSelector selects the pod that a host refers to, by name or IP address. The zero value selects any broker.
@@ -152,6 +156,10 @@ func (h *Hosts) listMatchingPods(ctx context.Context, selector podSelector) ([]c
 	if err != nil {
 		return nil, err
 	}
+	return h.matchingPods(pods, selector)
+}
+
+func (h *Hosts) matchingPods(pods []corev1.Pod, selector podSelector) ([]corev1.Pod, error) {
 	pods = slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool {
 		return !isReachable(&p) || cmp.Or(selector.pod, p.Name) != p.Name || cmp.Or(selector.ip, p.Status.PodIP) != p.Status.PodIP
 	})

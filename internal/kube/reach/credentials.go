@@ -14,25 +14,32 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// readCredentials returns the credentials in the cluster's Secret, and their kind. The kind is nil if there is no such Secret.
-func (s Settings) readCredentials(ctx context.Context, live client.Reader) (security.Config, *adminlistener.Login, error) {
+// readCredentials returns the credentials in the cluster's Secret, or nil if it names no Secret.
+func (s Settings) readCredentials(ctx context.Context, live client.Reader) (*security.Config, error) {
 	if s.Credentials == nil {
-		return security.Config{}, nil, nil
+		return nil, nil
 	}
 	data, err := s.ReadSecret(ctx, live, *s.Credentials)
 	if err != nil {
-		return security.Config{}, nil, err
+		return nil, err
 	}
 	credentials, err := security.Parse(data)
 	if err != nil {
-		return credentials, nil, &BlockedError{Reason: ReasonCredentialsInvalid, Message: fmt.Sprintf(
+		return nil, &BlockedError{Reason: ReasonCredentialsInvalid, Message: fmt.Sprintf(
 			"the Secret %s does not hold credentials for the Kafka cluster %s: %v", s.Credentials, s.Name, err)}
+	}
+	return &credentials, nil
+}
+
+func loginOf(credentials *security.Config) *adminlistener.Login {
+	if credentials == nil {
+		return nil
 	}
 	login := &adminlistener.Login{TLS: credentials.TLS != nil, Certificate: credentials.TLS != nil && len(credentials.TLS.Certificate) > 0}
 	if credentials.SASL != nil {
 		login.Mechanism = credentials.SASL.Mechanism
 	}
-	return credentials, login, nil
+	return login
 }
 
 // checkCredentials returns an error if the credentials of a Kafka resource must not be used on a route. The Secret is written
@@ -41,8 +48,8 @@ func (s Settings) readCredentials(ctx context.Context, live client.Reader) (secu
 //   - send requests to an arbitrary OAuth endpoint
 //   - send a password unencrypted, unless the Kafka names the listener explicitly
 func (s Settings) checkCredentials(credentials security.Config, route Route) error {
-	if s.Kafka == nil || credentials.SASL == nil {
-		return nil // an administrator configured the cluster, or only a certificate is used
+	if s.Kafka == nil || s.HasOwnCredentials || credentials.SASL == nil {
+		return nil // whoever runs Sluice has chosen the credentials, or only a certificate is used
 	}
 	var why string
 	switch sasl := credentials.SASL; {

@@ -1,9 +1,10 @@
-// Package reach is how the operator reaches a Kafka cluster. A Finder finds the address, the CA and the credentials, also
+// Package reach is how Sluice reaches a Kafka cluster. A Finder finds the address, the CA and the credentials, also
 // while Strimzi's reconciliation fails and the Kafka's status lacks them. A Pool keeps the clients, and replaces them after a
 // failed call. Package brokerhosts makes sure that these clients connect only to the Kafka's own pods.
 package reach
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -48,6 +49,8 @@ type Settings struct {
 	ListenerNamed bool
 	// Credentials, if set, names a Secret whose data security.Parse reads.
 	Credentials *types.NamespacedName
+	// HasOwnCredentials is set if the credentials come from a file of the person who runs the command.
+	HasOwnCredentials bool
 }
 
 // SettingsOf returns the settings for reaching a Kafka through one of its listeners.
@@ -94,21 +97,28 @@ func (s Settings) choose(login *adminlistener.Login) (Route, adminlistener.Liste
 func (f *Finder) Find(ctx context.Context, s Settings) (Route, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	credentials, login, err := s.readCredentials(ctx, f.live)
+	credentials, err := s.readCredentials(ctx, f.live)
 	if err != nil {
 		return s.Fixed, err
 	}
-	route, listener, blocker := s.choose(login)
+	route, _, err := f.FindWith(ctx, s, credentials)
+	return route, err
+}
+
+// FindWith is Find with credentials that the caller has read, or nil. It also returns the listener.
+func (f *Finder) FindWith(ctx context.Context, s Settings, given *security.Config) (_ Route, _ adminlistener.Listener, err error) {
+	credentials := *cmp.Or(given, &security.Config{})
+	route, listener, blocker := s.choose(loginOf(given))
 	// Refused credentials are reported before a listener problem, because another listener would not help.
 	if err := s.checkCredentials(credentials, route); err != nil {
-		return route, err
+		return route, listener, err
 	}
 	if blocker != nil {
-		return route, blocker
+		return route, listener, blocker
 	}
 	if hasOwnCA := credentials.TLS != nil && len(credentials.TLS.CA) > 0; listener.TLS && listener.MayLoseStatus && !hasOwnCA {
 		if route.Security.TLS.CA, err = f.trustedCAs(ctx, s, listener); err != nil {
-			return route, err
+			return route, listener, err
 		}
 	}
 	if route.Security.TLS != nil {
@@ -118,5 +128,5 @@ func (f *Finder) Find(ctx context.Context, s Settings) (Route, error) {
 		credentials.SASL = route.Security.SASL
 	}
 	route.Security = credentials
-	return route, nil
+	return route, listener, nil
 }

@@ -363,5 +363,5 @@ func (d *decider) handleMissingReconciler(rebalances ...*apiv1.KafkaRebalance) {
 		fmt.Sprintf("%s cannot be %s: Sluice runs without its \"rebalance\" controller, which moves replicas. "+
 			"Add it to the list \"controllers\" in the Helm chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
 			describeBrokers(brokers), modeVerbPastTense(mode), apiv1.AnnotationAutoRebalance,
-			words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+mode, JoinIDs(brokers)))}
+			words.Command("sluice", "rebalance", d.in.Kafka.Name, "-n", d.in.Kafka.Namespace, "--"+mode, JoinIDs(brokers)))}
 }

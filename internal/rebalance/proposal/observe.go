@@ -175,7 +175,7 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, readErr error, 
 	out.Cordoned = cordoned
 	switch {
 	case readErr != nil:
-		out.DiskReadError = readErr.Error()
+		out.DiskReadError = observed.Reason(readErr)
 	case !b.Fenced && !hasOnlineLogDir:
 		out.DiskReadError = fmt.Sprintf("none of its %d log directories is online", len(dirs))
 	}

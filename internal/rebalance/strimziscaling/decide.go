@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
@@ -23,6 +25,7 @@ import (
 
 // Input is what is known of a cluster.
 type Input struct {
+	KafkaName types.NamespacedName
 	// Stored is the state that the previous reconciliation wrote to the ConfigMap. Stored.Running() means that, according to
 	// this record, a plan is being executed. Stored.Operation is the current scaling, and its Mode is empty if there is none.
 	// The scaling stays in the record after its plan has ended, until its result has been verified.
@@ -118,10 +121,10 @@ func describeMissingMode(mode string) string {
 }
 
 // describeHeldScaleDown returns the message for a scale-down that waits for the user to empty the leaving brokers.
-func describeHeldScaleDown(leaving []int32) string {
+func describeHeldScaleDown(kafka types.NamespacedName, leaving []int32) string {
 	return fmt.Sprintf("the scale-down waits for you to empty %s, because %s: add that mode, or run: %s",
 		words.Brokers(leaving, words.DefaultListLimit), describeMissingMode(apiv1.ModeRemoveBrokers),
-		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--remove-brokers", autorebalance.JoinIDs(leaving)))
+		words.Command("sluice", "rebalance", kafka.Name, "-n", kafka.Namespace, "--remove-brokers", autorebalance.JoinIDs(leaving)))
 }
 
 // Decide returns the next action for a cluster. A plan that is being executed is finished or stopped before anything new
@@ -159,7 +162,7 @@ func decideWithoutScaling(in Input) Decision {
 	case in.BrokerChanges.AwaitsNodeIDs:
 		return Decision{State: Waiting, Message: "waiting for Strimzi to add the brokers that the pools ask for"}
 	case in.BrokerChanges.AwaitsManualDrain():
-		return Decision{State: Waiting, Reason: ReasonHeld, Message: describeHeldScaleDown(in.BrokerChanges.Leaving)}
+		return Decision{State: Waiting, Reason: ReasonHeld, Message: describeHeldScaleDown(in.KafkaName, in.BrokerChanges.Leaving)}
 	case in.BrokerChanges.Drained:
 		return Decision{State: Idle, Message: SuccessMessage(autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: in.BrokerChanges.Leaving})}
 	case in.Request.Text == "":

@@ -24,6 +24,8 @@ type Activity struct {
 	// BrokerDoubts are the reasons of the blind spots that affect a broker as a whole.
 	BrokerDoubts map[int32][]string
 	BlindSpots   []BlindSpot
+	// BrokerErrors says why the last sample of a broker has failed.
+	BrokerErrors map[int32]error
 }
 
 // PartitionActivity is the traffic of one partition.
@@ -196,6 +198,7 @@ func (s *Sampler) isRetired(b observed.Broker) bool {
 // addClusterDoubts fills in Activity.BrokerDoubts for the blind spots that are not tied to one partition.
 func (s *Sampler) addClusterDoubts(a *Activity, blindSpots affectedNamesByReason) {
 	running := slices.Collect(maps.Keys(s.partitionsByLeader))
+	a.BrokerErrors = maps.Clone(s.sampleErrByBroker)
 	a.addBrokerDoubt(UnmeasuredBrokers, slices.Collect(maps.Keys(s.sampleErrByBroker))...)
 	// The traffic that these blind spots hide could be on any broker, so mark all running brokers.
 	for _, reason := range []string{UnmeasuredGroups, HiddenTopics, HiddenGroups, TooManyGroups, DeletedTopics} {

@@ -157,7 +157,7 @@ func (s *Sampler) describeBlindSpots(affected affectedNamesByReason, messageOver
 	}
 	if brokers := slices.Sorted(maps.Keys(brokerErrors)); len(brokers) > 0 {
 		spots = append(spots, BlindSpot{UnmeasuredBrokers, fmt.Sprintf("Partitions or groups of %s may be missing: %s.",
-			words.Brokers(brokers, maxNamesInMessage), words.Printable(words.CutMiddle(brokerErrors[brokers[0]].Error(), maxCauseLength)))})
+			words.Brokers(brokers, maxNamesInMessage), words.Printable(words.CutMiddle(observed.Reason(brokerErrors[brokers[0]]), maxCauseLength)))})
 	}
 	for _, name := range s.hiddenTopics {
 		affected.add(HiddenTopics, name)

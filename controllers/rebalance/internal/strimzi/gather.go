@@ -70,6 +70,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 		return nil, err
 	}
 	s := &reconciliation{Reconciler: r, kafka: kafka}
+	s.KafkaName = k
 	s.Blocker = moves.PolicyOf(kafka).Blocker(moves.Scaling)
 	s.IsExecuting = r.executions.Of(strimziscaling.HolderName(k)) != nil
 	s.Approval = kafka.Annotations[apiv1.AnnotationRebalanceApprove]
