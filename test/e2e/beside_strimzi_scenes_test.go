@@ -57,15 +57,15 @@ func (b *beside) cancelInTheMiddle() {
 }
 
 // isCopiedThrottled fails unless a broker sends a partition of a topic to another one, with a throttle.
-func (b *beside) isCopiedThrottled(ctx context.Context, topic string, from int32) error {
-	partitions, err := b.admin.Partitions(ctx)
+func (c *cluster) isCopiedThrottled(ctx context.Context, topic string, from int32) error {
+	partitions, err := c.admin.Partitions(ctx)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return p.Topic == topic && slices.Contains(p.Removing, from) }) {
 		return fmt.Errorf("no partition of %s is being moved from broker %d", topic, from)
 	}
-	rates, err := b.admin.ThrottleRates(ctx, from)
+	rates, err := c.admin.ThrottleRates(ctx, from)
 	if err == nil && rates == (observed.ThrottleRates{}) {
 		err = fmt.Errorf("broker %d has no throttle", from)
 	}

@@ -191,6 +191,7 @@ func TestFakeKubeletRunsPodsLikeARealKubernetesNode(t *testing.T) {
 	cp, nodes := startNodes(t, harness.NodesOptions{Nodes: map[string]map[string]string{
 		"node-a": {corev1.LabelTopologyZone: "a"}, "node-b": {corev1.LabelTopologyZone: "b"},
 	}, Images: map[string]harness.Image{
+		echoImage:       newEchoImage(t),
 		configuredImage: {Folder: t.TempDir(), Path: "/opt/app", Dir: "/opt/app", Env: map[string]string{"ONE": "image", "TWO": "image"}},
 	}})
 	n := nodeTest{ControlPlane: cp, nodes: nodes}
@@ -220,6 +221,7 @@ func TestFakeKubeletRunsPodsLikeARealKubernetesNode(t *testing.T) {
 		"a test can kill, hold, pause and cut off a pod":        n.commands,
 		"an eviction waits for the budget":                      n.eviction,
 		"a command is run in a container":                       n.executed,
+		"ports are forwarded as by containerd":                  n.portForward,
 		"this machine's files are read-only":                    n.readOnly,
 		"a ready pod stays ready while its status is untouched": n.quiet,
 	} {

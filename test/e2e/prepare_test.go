@@ -15,6 +15,10 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if os.Args[0] == echoProgram {
+		fmt.Fprintln(os.Stderr, serveEcho())
+		os.Exit(1)
+	}
 	if err := harness.Isolate(func() error { return suite.Prepare(prepare) }); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(1)

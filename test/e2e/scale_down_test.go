@@ -38,6 +38,10 @@ func TestScaleDownDrainsBrokersUnderLoadBeforeRemovingThem(t *testing.T) {
 	c.await(time.Minute, c.podsAre("my-cluster-brokers-0", "my-cluster-brokers-1", "my-cluster-brokers-2", "my-cluster-controllers-5"))
 	c.notRestarted(before)
 	load.stopAndVerify()
+
+	// These scenes borrow the cluster, because starting another one would cost more than they do.
+	c.scene("the commands need only a kubeconfig", func(c *cluster) { c.openLaptop("").RunsAllCommands(c.t) })
+	c.scene("a broken tunnel leaves its broker unknown", (*cluster).brokenTunnelLeavesTheBrokerUnknown)
 }
 
 // keepsTopics checks that the operator also manages the topics of a cluster that it

@@ -18,6 +18,8 @@ const (
 	envContext = "CONTEXT"
 	// envImage names the repository that the images of Sluice are pushed to, and that the cluster pulls from.
 	envImage = "IMAGE"
+	// ownContext is the context of the cluster that the tests start themselves.
+	ownContext = "sluice-node"
 )
 
 func TestMain(m *testing.M) {
@@ -28,13 +30,13 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// enterCluster builds the images. Unless the user has named a cluster, it then executes this program again in a new one.
+// enterCluster builds the command and the images. Unless the user has named a cluster, it then executes this program again in a new one.
 func enterCluster() error {
 	flag.Parse()
 	ownCluster, hasTests := os.Getenv(envContext) == "" && os.Getenv(envImage) == "", suite.Prepared()
 	if err := suite.Prepare(func([]suite.Test) error {
 		hasTests = true
-		args := []string{"image", "previous", "ARCHS=" + runtime.GOARCH}
+		args := []string{"build", "image", "previous", "ARCHS=" + runtime.GOARCH}
 		if ownCluster {
 			args = append(args, "bin/node")
 		}
@@ -54,7 +56,7 @@ func enterCluster() error {
 		return err
 	}
 	// The runner's preparation gets here, too. It thus downloads the node's programs, and fails early if no node can run.
-	line := []string{"bin/node", "env", envContext + "=sluice-node", envImage + "=localhost:5000/sluice", envStrimziClone + "=" + os.Getenv(envStrimziClone),
+	line := []string{"bin/node", "env", envContext + "=" + ownContext, envImage + "=localhost:5000/sluice", envStrimziClone + "=" + os.Getenv(envStrimziClone),
 		suite.EnvPrepared + "=true", suite.EnvLevel + "=" + os.Getenv(suite.EnvLevel), self}
 	return syscall.Exec(line[0], append(line, os.Args[1:]...), os.Environ())
 }

@@ -37,7 +37,8 @@ func (n *node) layOutImages(tools string) {
 // layOutJars makes the only layer that differs between the images of Kafka.
 func (n *node) layOutJars(version, jars string) {
 	layer := "jars-" + version
-	n.mkdir(layer + "/opt/kafka/libs")
+	n.mkdir(layer+"/opt/kafka/libs", layer+"/opt/kafka/bin")
+	n.do(func() error { return testkafka.WriteTools(n.path(layer+"/opt/kafka/bin"), "/opt/kafka/libs") })
 	n.run("cp", "--recursive", "--dereference", jars+"/.", layer+"/opt/kafka/libs")
 	n.run("chmod", "--recursive", "a+rX", layer)
 	n.run("tar", "--create", "--use-compress-program", "gzip -1", "--file", layer+".tgz", "--directory", layer, ".")
