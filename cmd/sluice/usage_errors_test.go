@@ -130,6 +130,27 @@ func TestCommonCommandLineMistakesAreAcceptedOrExplained(t *testing.T) {
 		{"lint", 1, "did you mean validate?"},
 		{"a.yaml", 1, "begin with a command"},
 
+		// The name of a Kafka.
+		{"check my-cluster --bootstrap-server CLOSED", 2, "either the name of one Kafka"},
+		{"check --bootstrap-server CLOSED my-cluster", 2, "either the name of one Kafka"},
+		{"check kafka/my-cluster", 2, "with its namespace in -n"},
+		{"check kafka my-cluster", 2, "the name of one Kafka"},
+		{"check -n kafka", 2, "sluice check my-cluster -n kafka"},
+		{"check --bootstrap-server CLOSED --context prod", 2, "--context is for connecting to a Kafka by its name"},
+		{"check my-cluster --secret a --command-config tls.properties", 2, "both give credentials"},
+		{"check my-cluster --secret kafka/admin", 2, "cannot be a name"},
+		{"check my-cluster --kubeconfig a.missing", 2, "a.missing"},
+		{"export my-cluster --kube-context prod --kubeconfig a.missing", 2, "a.missing"},
+		{"rebalance my-cluster -n kafka --execute a.yaml --kubeconfig a.missing", 2, "a.missing"},
+		{"rebalance --remove-brokers 3 4", 2, "--remove-brokers 3,4"},
+		{"rebalance my-cluster --remove-brokers 3 4", 2, "--remove-brokers 3,4"},
+		{"rebalance my-cluster --topics a b", 2, "--topics a,b"},
+		{"rebalance --dry-run false", 2, "--dry-run=false"},
+		{"validate a.yaml --cluster my-cluster", 2, "both --kube-context and --cluster"},
+		{"validate a.yaml --kube-context prod --secret admin", 2, "--secret is for"},
+		{"validate -A --kube-context prod --cluster my-cluster", 2, "name a file or folder"},
+		{"client-properties", 1, "name a Kafka"},
+
 		// Files.
 		{"validate c.yaml", 2, "sluice: c.yaml: no such file or directory\n"},
 		{"rebalance --from-snapshot c.json", 2, "sluice: --from-snapshot=c.json: no such file or directory\n"},

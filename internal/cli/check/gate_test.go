@@ -238,3 +238,17 @@ func TestGuideAndRollingRestartScriptNameTheSameVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestTunnelsThatBreakForAMomentAreNoLostQuorum(t *testing.T) {
+	c, failures := newFourBrokers(threeVoters), 0
+	c.Fail(func(call simulated.Call) (f simulated.Fault) {
+		if (call.Name == "Quorum" || call.Name == "Partitions") && failures < 2 {
+			failures++
+			f.Err = observed.ErrTunnelBroken
+		}
+		return f
+	})
+	if r := result(t, c, without(3)); r.Verdict != Unknown || len(r.Broken) > 0 || failures != 2 {
+		t.Errorf("after %d failures: %+v", failures, r)
+	}
+}

@@ -50,6 +50,7 @@ func (c *Cluster) Connect(ctx context.Context, name types.NamespacedName, choice
 	if _, err := hosts.Pods(ctx); err != nil {
 		return nil, c.explainAccess(access{"list", "", "pods", name.Namespace, ""}, err)
 	}
+	config.Hosts, config.Timeout = hosts, brokerhosts.ForwardedTimeout
 	finder := reach.NewFinder(c.reader, c.reader, false /* mayStore */)
 	// While Strimzi replaces the CA, the status can lag behind the brokers. A second attempt also trusts Strimzi's Secret.
 	for isRetry := false; ; isRetry = true {
@@ -60,7 +61,7 @@ func (c *Cluster) Connect(ctx context.Context, name types.NamespacedName, choice
 		if !isRetry {
 			fmt.Fprintln(out, words.Line(fmt.Sprintf("Using Kafka %s in context %s, listener %s, %s.", name, c.context, listener.Name, choice.describeUser(route.Security, listener))))
 		}
-		config.BootstrapServers, config.Security, config.Hosts = route.BootstrapServers, route.Security, hosts
+		config.BootstrapServers, config.Security = route.BootstrapServers, route.Security
 		client, err := kafka.New(config)
 		if err != nil {
 			return nil, err

@@ -39,6 +39,9 @@ type world struct {
 	duringEveryWait func()
 	// duringQuestion happens before the next answer is read, and afterPlan once the next plan is shown.
 	duringQuestion, afterPlan func()
+	// resources is set for a rebalance by name.
+	resources    *rebalance.Resources
+	resourcesErr error
 }
 
 // newWorld has four brokers, and 30 partitions of 1 GB on the first three.
@@ -90,6 +93,9 @@ func (w *world) run(opts rebalance.Options) error {
 	c := rebalance.Command{
 		Kafka: w.kafka, Options: opts, ExitNowCtx: w.abandoned, Clock: w,
 		Console: rebalance.Console{In: w, Out: w, Err: &w.err, Interactive: w.canAnswer},
+	}
+	if w.resources != nil {
+		c.ReadResources = func(context.Context) (rebalance.Resources, error) { return *w.resources, w.resourcesErr }
 	}
 	if w.columns > 0 {
 		c.Console.Columns = func() int { return w.columns }

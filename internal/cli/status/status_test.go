@@ -50,6 +50,11 @@ func TestEachProblemIsReportedWithItsCauseAndNextStep(t *testing.T) {
 			changes{"kafka": `{metadata: {annotations: {sluice.dev/auto-rebalance: add-brokers}}}`, "pool": scaledDown,
 				"scaling": `{data: {state: Waiting, reason: ScaleDownHeld, knownBrokers: "0,1,2,3"}}`},
 			[]string{"ScaleDownHeld", annotateKafka + "sluice.dev/auto-rebalance=add-brokers,remove-brokers --overwrite"}},
+		"a suggested command gets the user's context": {
+			changes{"kafka": `{metadata: {annotations: {sluice.dev/auto-rebalance: none}}}`, "pool": scaledDown,
+				"scaling": `{data: {state: Waiting, reason: ScaleDownHeld, message: "or run: sluice rebalance shop -n kafka --remove-brokers 2,3"}}`},
+			[]string{"ScaleDownHeld", annotateKafka + "sluice.dev/auto-rebalance=remove-brokers --overwrite",
+				"sluice rebalance shop -n kafka --context prod --remove-brokers 2,3"}},
 		"a broker that the user has emptied": {
 			changes{"kafka": `{metadata: {annotations: {sluice.dev/auto-rebalance: none}}}`, "pool": scaledDown, "scaling": `{data: {knownBrokers: "0,1,2,3"}}`},
 			[]string{"Idle"}},

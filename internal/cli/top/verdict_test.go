@@ -1,12 +1,15 @@
 package top_test
 
 import (
+	"context"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cli/top"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -152,4 +155,24 @@ func TestTopMarksDemotedBrokersAndStillWorksIfDescribeConfigsIsDenied(t *testing
 		return f
 	})
 	w.expectVerdict(t, top.HotPartition, "orders-1", "")
+}
+
+// brokenTunnel cannot reach broker 1.
+type brokenTunnel struct{ *simulated.Cluster }
+
+func (k brokenTunnel) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
+	if broker == 1 {
+		return nil, observed.ErrTunnelBroken
+	}
+	return k.Cluster.Replicas(ctx, broker)
+}
+
+func TestBrokerBehindABrokenTunnelIsNotCalledDown(t *testing.T) {
+	w := withOrders([][]int32{{0, 1}, {1, 2}})
+	var out strings.Builder
+	opts := top.Options{Window: 10 * time.Second, Connection: words.Connection{Pod: &words.BrokerPod{}}}
+	err := top.Command{Kafka: brokenTunnel{w.kafka}, Options: opts, Out: &out, Err: io.Discard, Clock: w}.Run(t.Context())
+	if text := out.String(); err != nil || strings.Contains(text, "down") || !strings.Contains(text, "lists broker 1 as running") {
+		t.Errorf("%v: %s", err, text)
+	}
 }

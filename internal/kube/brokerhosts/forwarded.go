@@ -25,9 +25,11 @@ import (
 const (
 	// rememberFor is how long a failure is remembered, so that retries do not flood the API server.
 	rememberFor = 3 * time.Second
-	// openTimeout is below the five seconds that the client waits for one broker, so that a tunnel that hangs gets the blame.
-	openTimeout = 4 * time.Second
-	listTimeout = 15 * time.Second
+	// ForwardedTimeout is the kafka.Config.Timeout that leaves time for a distant API server behind a proxy. The client waits a
+	// sixth of it for one broker. openTimeout is shorter, so that a tunnel that hangs gets the blame.
+	ForwardedTimeout = time.Minute
+	openTimeout      = 8 * time.Second
+	listTimeout      = 15 * time.Second
 )
 
 // Forwarded is a transport.Hosts that reaches the pods of a Kafka through port-forwards. Unlike Hosts, it never loads the
