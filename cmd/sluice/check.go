@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/check"
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -91,6 +92,9 @@ func runCheck(cmd *cobra.Command, opts checkOptions) error {
 	}
 	defer conn.client.Close()
 	opts.Connection = conn.Connection
+	if conn.byName != nil && opts.DiskLimit == 0 {
+		opts.DiskLimit, _ = moves.PolicyOf(conn.byName.Resource).DiskLimit() // an invalid annotation leaves the default
+	}
 	if opts.Output == check.FormatTable { // no progress with -o json, since scripts may parse stdout and stderr together
 		opts.Progress = cmd.ErrOrStderr()
 	}

@@ -101,7 +101,7 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 		defer conn.client.Close()
 		req.Kafka = &validate.Kafka{Admin: conn.client, Name: opts.kafkaCluster, Clock: clock.RealClock{}}
 		if conn.byName != nil && opts.connection.namespace == "" {
-			req.Kafka.Namespace = conn.byName.Name.Namespace
+			req.Kafka.Namespace = conn.byName.Resource.Namespace
 		}
 	}
 	bar := &progressBar{out: cmd.ErrOrStderr()}

@@ -170,3 +170,17 @@ func TestReportForASingleRackClusterDoesNotMentionRacks(t *testing.T) {
 		t.Errorf("got %v\n%s", err, out)
 	}
 }
+
+func TestUnreadDisksAreNotCalledFull(t *testing.T) {
+	c := newCluster(4, "")
+	c.Create("one", [][]int32{{3}}, 0)
+	c.Fail(func(call simulated.Call) (f simulated.Fault) {
+		if call.Name == "Replicas" {
+			f.Err = errors.New("no such host")
+		}
+		return f
+	})
+	if out, _ := run(t, c, Options{Output: FormatJSON}); strings.Contains(out, "No disk") || !strings.Contains(out, "Not all disks could be read") {
+		t.Error(out)
+	}
+}

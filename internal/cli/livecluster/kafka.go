@@ -21,9 +21,9 @@ import (
 
 // Kafka is a cluster that has been reached through the API server.
 type Kafka struct {
-	Name   types.NamespacedName
-	Client *kafka.Client
-	Route  reach.Route
+	Resource *apiv1.Kafka
+	Client   *kafka.Client
+	Route    reach.Route
 	// Pod is the pod of a broker that has answered.
 	Pod     string
 	cluster *Cluster
@@ -67,7 +67,7 @@ func (c *Cluster) Connect(ctx context.Context, name types.NamespacedName, choice
 			return nil, err
 		}
 		if err = c.checkIdentity(ctx, client, k); err == nil {
-			return &Kafka{Name: name, Client: client, Route: route, Pod: hosts.LastPod(), cluster: c}, nil
+			return &Kafka{Resource: k, Client: client, Route: route, Pod: hosts.LastPod(), cluster: c}, nil
 		}
 		client.Close()
 		if finder.NoteFailure(name, err); isRetry || !errors.Is(err, kafka.ErrTLS) {

@@ -53,7 +53,7 @@ func (c *Cluster) getKafka(ctx context.Context, name types.NamespacedName) (*api
 
 // RebalanceResources reads the objects that limit a rebalance of the Kafka.
 func (k *Kafka) RebalanceResources(ctx context.Context) (r rebalance.Resources, err error) {
-	c, name := k.cluster, k.Name
+	c, name := k.cluster, client.ObjectKeyFromObject(k.Resource)
 	if r.Kafka, err = c.getKafka(ctx, name); err != nil {
 		return r, err
 	}

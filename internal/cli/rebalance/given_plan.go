@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -106,7 +107,11 @@ func (c *Command) makeCheckedProposal(ctx context.Context, s *proposal.Snapshot)
 	if err != nil {
 		return nil, err
 	}
-	p, err := makeProposal(s, c.Options, c.userPlan, minISR)
+	opts := c.Options
+	if !c.onlyChangesLeaders() {
+		opts.Operation.DiskLimit = cmp.Or(opts.Operation.DiskLimit, c.operation().DiskLimit, c.limits.diskLimit)
+	}
+	p, err := makeProposal(s, opts, c.userPlan, minISR)
 	if err == nil && p.Operation.Mode == placement.ChangeReplicationFactor {
 		err = c.checkReplicationFactors(ctx, s, p)
 	}

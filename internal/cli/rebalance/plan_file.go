@@ -112,9 +112,13 @@ func (c *Command) matchesSavedPlan(saved *proposal.Proposal) bool {
 		// step.
 		return c.userPlan.Covers(saved)
 	}
+	op := saved.Operation
+	if c.ReadResources != nil && c.Options.Operation.DiskLimit == 0 {
+		op.DiskLimit = 0 // it may have come from the Kafka
+	}
 	// The --traffic flag must match too, because a plan that balances only sizes does not balance traffic. Drains are exempt: if
 	// replicas remain after the first plan, a drain saves a follow-up plan, which may lack traffic data despite --traffic.
-	return c.Options.matchesOperation(saved.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || isDrain(saved.Operation))
+	return c.Options.matchesOperation(op) && (c.Options.Traffic == (saved.Traffic != nil) || isDrain(saved.Operation))
 }
 
 // resume continues the saved plan of an interrupted rebalance or, with --stop, ends it. Without --stop, it returns an error

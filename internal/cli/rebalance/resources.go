@@ -56,6 +56,8 @@ func (r Resources) operatorsWork() (work, takeOver string) {
 // limits is what the resources said when they were last read.
 type limits struct {
 	closed, demoted map[int32]bool
+	diskLimit       float64
+	throttle        int64
 	// conflict is set if the command would copy replicas at the same time as an operator.
 	conflict error
 	triedAt  time.Time
@@ -70,10 +72,12 @@ func (c *Command) readLimits(ctx context.Context) error {
 	}
 	closed, closedErr := r.BrokersClosedToReplicas()
 	demoted, demotedErr := r.Demoted()
-	if err := cmp.Or(closedErr, demotedErr); err != nil {
+	diskLimit, diskErr := r.DiskLimit()
+	throttle, throttleErr := r.Throttle()
+	if err := cmp.Or(closedErr, demotedErr, diskErr, throttleErr); err != nil {
 		return err
 	}
-	c.limits = limits{closed: moves.BrokerIDSet(closed), demoted: demoted}
+	c.limits = limits{closed: moves.BrokerIDSet(closed), demoted: demoted, diskLimit: diskLimit, throttle: throttle}
 	if work, takeOver := r.operatorsWork(); work != "" && !c.onlyChangesLeaders() {
 		c.limits.conflict = fmt.Errorf("%s: wait until that is done, or %s", work, takeOver)
 	}
@@ -88,6 +92,7 @@ func (c *Command) respectResources(ctx context.Context) error {
 	if err := c.readLimits(ctx); err != nil {
 		return err
 	}
+	c.Options.Throttle = cmp.Or(c.Options.Throttle, c.limits.throttle)
 	if op := c.operation(); op.Mode == placement.PromoteBrokers && slices.ContainsFunc(op.Brokers, func(id int32) bool { return c.limits.demoted[id] }) {
 		return fmt.Errorf("--promote-brokers: the annotation %s of the Kafka demotes one of these brokers: remove the broker there", apiv1.AnnotationDemote)
 	}

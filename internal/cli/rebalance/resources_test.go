@@ -126,3 +126,25 @@ func TestOnlyALongPlanWarnsAboutSleep(t *testing.T) {
 		}
 	}
 }
+
+func TestDiskLimitAndThrottleOfTheKafkaAreTheDefaults(t *testing.T) {
+	w := newWorld(t).named(`kafka: {metadata: {annotations: {sluice.dev/disk-limit: "1%"}}}`)
+	opts := removal(2)
+	opts.DryRun = true
+	w.ends(opts, rebalance.ErrIncomplete)
+	opts.Operation.DiskLimit = 0.5
+	w.ends(opts, nil)
+
+	w.named(`kafka: {metadata: {annotations: {sluice.dev/disk-limit: "50%", sluice.dev/replication-throttle: 7MB}}}`)
+	w.waits = 5
+	rates := map[int64]bool{}
+	w.duringEveryWait = func() {
+		if r, _ := w.kafka.ThrottleRates(t.Context(), 3); r.Follower != nil {
+			rates[*r.Follower] = true
+		}
+	}
+	w.ends(removal(2), rebalance.ErrIncomplete)
+	if w.ends(removal(2), nil, "Continuing"); len(rates) != 1 || !rates[7_000_000] {
+		t.Errorf("the rates were %v", rates)
+	}
+}

@@ -57,7 +57,8 @@ func Dial(ctx context.Context, config *rest.Config, pod types.NamespacedName, po
 	return newConn(tunnel, streams[0], streams[1], explain), nil
 }
 
-// upgrade tries WebSockets, which pass through proxies, and then SPDY, which older API servers need.
+// upgrade tries WebSockets, which pass through proxies, and then SPDY, which older API servers need. client-go leaves
+// the socket of a refused SPDY request to the garbage collector.
 func upgrade(ctx context.Context, config *rest.Config, pod types.NamespacedName) (httpstream.Connection, error) {
 	// The dialers of client-go take no context, and turn the status of a refusal into text.
 	status := 0

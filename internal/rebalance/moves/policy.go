@@ -135,6 +135,15 @@ func (p Policy) DiskLimit() (float64, error) {
 	return limit, nil
 }
 
+// Throttle returns the replication throttle that the Kafka sets, in bytes per second, or zero.
+func (p Policy) Throttle() (int64, error) {
+	values, invalid := p.parseAnnotation(apiv1.AnnotationReplicationThrottle)
+	if invalid.Blocks() {
+		return 0, errors.New(invalid.Message)
+	}
+	return values.Throttle, nil
+}
+
 // Blocker is the reason why an operation may not run. The zero value means that it may run.
 type Blocker struct {
 	Cause Cause
