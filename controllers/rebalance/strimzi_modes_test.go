@@ -46,6 +46,7 @@ func TestStrimziScaleDownWaitsForTheUserIfRemoveBrokersIsDisabled(t *testing.T) 
 	e.scale(2)
 	e.wantNoMoves("without the mode")
 	e.wantSaid(waitsForUser)
+	e.wantSaid(" -n " + namespace + " --remove-brokers 1")
 	if reason, events := e.configMap(ownConfigMap).Data["reason"], e.reasons(); reason != strimziscaling.ReasonHeld || events != "ScaleDownHeld" {
 		t.Errorf("reason %q, events %q", reason, events)
 	}

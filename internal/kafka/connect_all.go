@@ -14,6 +14,8 @@ func (c *Client) ConnectToAll(ctx context.Context) {
 	}
 	for _, broker := range c.kgo.DiscoveredBrokers() {
 		go func() {
+			ctx, cancel := context.WithTimeout(ctx, c.timeout/6) // calls to a broker that hangs queue behind these requests
+			defer cancel()
 			for _, req := range []kmsg.Request{forwardedRequest{newBrokerListRequest()}, newBrokerListRequest()} {
 				_, _ = broker.Request(ctx, req)
 			}

@@ -207,8 +207,8 @@ func (c *Command) addCommandsForOtherMoves(refusal error) error {
 	}
 	tool = append(tool, c.Options.Connection.KafkaTool("kafka-reassign-partitions.sh", "--reassignment-json-file", path)...)
 	return fmt.Errorf("%w\nIf the process that began the moves is gone, you can change their rate, in bytes per second:\n    %s --execute --additional --throttle %d\n"+
-		"Or you can cancel them:\n    %s --cancel --preserve-throttles\nWhen they have ended, run `sluice rebalance` with --stop to remove their throttles",
-		refusal, tool, expectedCopyRate(c.Options), tool)
+		"Or you can cancel them:\n    %s --cancel --preserve-throttles\nWhen they have ended, remove their throttles:\n    %s",
+		refusal, tool, expectedCopyRate(c.Options), tool, c.Options.Connection.Sluice("rebalance", "--stop"))
 }
 
 // keepRatesOfOtherMoves makes --stop leave the rates of the brokers on which another tool runs throttled moves. That tool has

@@ -16,6 +16,9 @@ func (c *cluster) health() Health {
 	name := health.ConfigMapName(c.name)
 	record, err := health.ParseRecord(c.configMapData(name))
 	unknown := Health{State: health.Unknown, ObservedAt: record.ObservedAt, Message: c.whyNotMonitored()}
+	if c.Kafka != nil && c.RebalanceOwner() == moves.Strimzi {
+		unknown.Next = []Step{c.sluiceStep("To check the cluster now:", "check")}
+	}
 	if unknown.Message == "" && record.IsOutdated(c.podsReadAt) {
 		unknown.Message = "the operator's report is too old"
 	}
@@ -76,8 +79,7 @@ func (c *cluster) whyNotMonitored() string {
 		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
 	// Sluice neither runs the pods (runBy), nor moves the replicas of a cluster that Strimzi runs (RebalanceOwner).
 	case c.runBy() != runBySluice && c.RebalanceOwner() != moves.SluiceBesideStrimzi:
-		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use " +
-			c.sluiceStep("", "check").Command
+		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + ")"
 	case c.isOperatorDown():
 		return "the operator is not running"
 	case c.operator == nil || c.operator.state() != Running:

@@ -107,6 +107,7 @@ type Health struct {
 	// Message says why the operator's health report is missing or may be outdated. It is empty if the report is current.
 	Message  string `json:"message,omitempty"`
 	Problems []Item `json:"problems,omitempty"`
+	Next     []Step `json:"next,omitempty"`
 }
 
 // Topics counts the KafkaTopics of a cluster.

@@ -142,6 +142,7 @@ func (p *page) writeHealth(h Health, allDownPodsHaveACause, connectionIsExplaine
 	} else {
 		p.writeRow("Health", fmt.Sprintf("%s for %s%s", h.State, p.formatAge(h.Since), age))
 	}
+	p.writeNewSteps(h.Next)
 	for _, problem := range h.Problems {
 		if connectionIsExplained && problem.Reason == string(health.NotObserved) {
 			problem.Message = "Sluice cannot read the cluster, for the reason below"
