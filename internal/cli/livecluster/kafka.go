@@ -21,9 +21,9 @@ import (
 
 // Kafka is a cluster that has been reached through the API server.
 type Kafka struct {
-	Name   types.NamespacedName
-	Client *kafka.Client
-	Route  reach.Route
+	Resource *apiv1.Kafka
+	Client   *kafka.Client
+	Route    reach.Route
 	// Pod is the pod of a broker that has answered.
 	Pod     string
 	cluster *Cluster
@@ -50,6 +50,7 @@ func (c *Cluster) Connect(ctx context.Context, name types.NamespacedName, choice
 	if _, err := hosts.Pods(ctx); err != nil {
 		return nil, c.explainAccess(access{"list", "", "pods", name.Namespace, ""}, err)
 	}
+	config.Hosts, config.Timeout = hosts, brokerhosts.ForwardedTimeout
 	finder := reach.NewFinder(c.reader, c.reader, false /* mayStore */)
 	// While Strimzi replaces the CA, the status can lag behind the brokers. A second attempt also trusts Strimzi's Secret.
 	for isRetry := false; ; isRetry = true {
@@ -60,13 +61,13 @@ func (c *Cluster) Connect(ctx context.Context, name types.NamespacedName, choice
 		if !isRetry {
 			fmt.Fprintln(out, words.Line(fmt.Sprintf("Using Kafka %s in context %s, listener %s, %s.", name, c.context, listener.Name, choice.describeUser(route.Security, listener))))
 		}
-		config.BootstrapServers, config.Security, config.Hosts = route.BootstrapServers, route.Security, hosts
+		config.BootstrapServers, config.Security = route.BootstrapServers, route.Security
 		client, err := kafka.New(config)
 		if err != nil {
 			return nil, err
 		}
 		if err = c.checkIdentity(ctx, client, k); err == nil {
-			return &Kafka{Name: name, Client: client, Route: route, Pod: hosts.LastPod(), cluster: c}, nil
+			return &Kafka{Resource: k, Client: client, Route: route, Pod: hosts.LastPod(), cluster: c}, nil
 		}
 		client.Close()
 		if finder.NoteFailure(name, err); isRetry || !errors.Is(err, kafka.ErrTLS) {
