@@ -94,25 +94,32 @@ const (
 // PortForwardContract checks the behavior that the fake kubelet has to share with a real kubelet and containerd. It deletes the pod.
 func PortForwardContract(t *testing.T, config *rest.Config, pod types.NamespacedName) {
 	t.Helper()
-	tun, err := openTunnel(config, pod)
-	must(t, err)
+	var tun *tunnel
+	var data, failure httpstream.Stream
+	// The pod may not listen yet. Each attempt needs a new tunnel, because unread data on one SPDY stream blocks other streams.
+	await(t, func(context.Context) (err error) {
+		tun, err = openTunnel(config, pod)
+		must(t, err)
+		data, failure, err = tun.connect(EchoPort)
+		must(t, err)
+		if err := echo(data); err != nil {
+			return errors.Join(err, tun.Close())
+		}
+		return nil
+	})
 	defer func() { _ = tun.Close() }()
 	// Closing the tunnel ends any read that hangs.
 	defer time.AfterFunc(timeout, func() { _ = tun.Close() }).Stop()
 
 	// A closed port is reported only after the connection has been accepted, and the tunnel remains usable.
-	data, failure, err := tun.connect(closedPort)
+	refusedData, refusal, err := tun.connect(closedPort)
 	must(t, err)
-	message := awaitEnd(t, data, failure)
+	message := awaitEnd(t, refusedData, refusal)
 	t.Logf("a closed port: %q", message)
 	if !strings.Contains(message, "dial tcp4 127.0.0.1:"+closedPort+": connect: connection refused") {
 		t.Error("the error stream does not say that localhost has refused the connection")
 	}
-	await(t, func(context.Context) error {
-		data, failure, err = tun.connect(EchoPort)
-		must(t, err)
-		return echo(data)
-	})
+	must(t, echo(data))
 
 	// The deletion of the pod ends its connections without an error, and leaves the tunnel open.
 	deletePod(t, config, pod)
