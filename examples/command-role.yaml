@@ -29,7 +29,10 @@ rules:
     resources: [configmaps]
     resourceNames: [my-cluster-sluice-facts, my-cluster-sluice-rebalance]
     verbs: [get]
-  # sluice validate compares the manifests with the stored topics.
+  # sluice validate compares the manifests with the stored resources. Without these, it notes which rules it skips.
   - apiGroups: [kafka.strimzi.io]
-    resources: [kafkatopics]
+    resources: [kafkatopics, kafkaconnects, kafkamirrormaker2s]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [configmaps]
     verbs: [list]

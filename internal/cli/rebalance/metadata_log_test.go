@@ -17,8 +17,11 @@ func TestEmptyingTheDiskOfTheMetadataLogCausesAWarning(t *testing.T) {
 		"a broker with ZooKeeper":        {"", "/a,/b", "", ""},
 	} {
 		config := observed.Config{"process.roles": {Value: c.roles}, "log.dirs": {Value: c.logDirs}, "metadata.log.dir": {Value: c.metadataDir}}
-		if got := metadataLogWarning(1, config, []string{"/a"}); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+		if got := metadataLogWarning(1, config, []string{"/a"}, false); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		if got := metadataLogWarning(1, config, []string{"/a"}, true); strings.Contains(got, "metadata.log.dir") || (got == "") != (c.want == "") {
+			t.Errorf("%s, under an operator that owns that config: got %q", name, got)
 		}
 	}
 }

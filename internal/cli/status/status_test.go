@@ -129,6 +129,13 @@ func TestClusterHealthIsUnknownWithoutACurrentReportFromTheOperator(t *testing.T
 	}
 }
 
+func TestCheckIsSuggestedForAClusterThatIsNotMonitored(t *testing.T) {
+	text := newKubernetes(t, changes{"kafka": `{metadata: {annotations: null}}`}).report(t).text(now)
+	if !strings.Contains(text, "  sluice check shop -n kafka --context prod\n") {
+		t.Error(text)
+	}
+}
+
 func TestHealthSaysWhenTheClusterWasLastObserved(t *testing.T) {
 	for data, want := range map[string]string{
 		`observedAt: "2026-01-01T11:55:00Z"`: "Healthy for 3d, last observed 5m ago",
