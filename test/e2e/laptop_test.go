@@ -78,12 +78,15 @@ authorization: {type: simple, superUsers: [CN=admin]}
 	user.RunsAllCommands(t)
 	user.RunsPrintedKafkaTools(t)
 
-	// Each remaining broker receives about 90 MB, which takes three minutes.
 	c.createTopic("orders", 12, 3)
-	c.createTopic("bulk", 12, 3)
-	c.fill("bulk", 12, 30_000_000)
+	// Only broker 0 can receive these 210 MB, which takes over three minutes at the lowest throttle.
+	c.createTopic("bulk", 7, 3)
+	c.putOn("bulk", slices.Repeat([][]int32{{3, 1, 2}}, 7)...)
+	for range 3 {
+		c.fill("bulk", 7, 10_000_000)
+	}
 	records := c.startLingeringLoad(time.Second, "orders")
-	drain := user.Start(t, "rebalance", "--remove-brokers", "3", "--throttle", "500KB", laptop.DiskLimit, "--yes")
+	drain := user.Start(t, "rebalance", "--remove-brokers", "3", "--throttle", "1MB", laptop.DiskLimit, "--yes")
 	isDraining := func(ctx context.Context) error {
 		if drain.HasExited() {
 			t.Fatal("the command has ended before all disruptions were over")
@@ -106,7 +109,7 @@ authorization: {type: simple, superUsers: [CN=admin]}
 // drainYieldsToTheOperator has the operator remove broker 3, while the command moves replicas to that broker.
 func (c *cluster) drainYieldsToTheOperator(user *laptop.Laptop) {
 	c.putOn("bulk", []int32{3, 0, 1})
-	drain := user.Start(c.t, "rebalance", "--remove-brokers", "2", "--throttle", "500KB", laptop.DiskLimit, "--yes")
+	drain := user.Start(c.t, "rebalance", "--remove-brokers", "2", "--throttle", "1MB", laptop.DiskLimit, "--yes")
 	c.await(time.Minute, func(ctx context.Context) error { return c.isCopiedThrottled(ctx, "bulk", 2) })
 	c.scale("brokers", 3)
 	drain.Wait(c.t).ExitsWith(c.t, 1)

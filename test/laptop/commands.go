@@ -147,7 +147,10 @@ func (s scenario) export(t *testing.T) (manifest string) {
 func (s scenario) validate(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(s.home, "topic.yaml"), []byte(strings.Replace(s.export(t), week, day, 1)), 0o600))
 	var report struct{ Messages []struct{ Loss *loss.Impact } }
-	s.Run(t, "validate", "topic.yaml", "-o", "json").Decode(t, &report)
+	s.Run(t, "validate", "topic.yaml", "-o", "json").ExitsWith(t, 1).Decode(t, &report)
+	if len(report.Messages) != 1 {
+		t.Errorf("there are %d messages, want only the refusal and no note about a missing permission", len(report.Messages))
+	}
 	var counted []int64
 	for _, message := range report.Messages {
 		if lost := message.Loss; lost != nil && lost.Records != nil && len(lost.Unknown) == 0 {
