@@ -129,6 +129,9 @@ func (c *connectionFlags) connect(cmd *cobra.Command) (conn connection, err erro
 	if err == nil {
 		conn.byName, err = cluster.Connect(cmd.Context(), types.NamespacedName{Namespace: namespace, Name: c.name}, c.choice, cfg, cmd.ErrOrStderr())
 	}
+	if errors.Is(err, livecluster.ErrNoKafka) {
+		err = fmt.Errorf("%w; --%s selects the Kafka's namespace", err, namespaceFlag(cmd))
+	}
 	if err != nil {
 		return conn, runError{err}
 	}

@@ -88,6 +88,9 @@ func explainUnknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error 
 	if suggested := suggestedFlags(cmd.Flags(), name); len(suggested) > 0 {
 		return fmt.Errorf("%s: did you mean %s?", problem, words.OneOf(suggested))
 	}
+	if name == "cluster" && cmd.Flag("listener") != nil {
+		return fmt.Errorf("%s: give the name as the argument, as in %s my-cluster", problem, cmd.CommandPath())
+	}
 	var commandsWithFlag []string
 	for _, other := range cmd.Root().Commands() {
 		if other.Flags().Lookup(name) != nil || len(name) == 1 && other.Flags().ShorthandLookup(name) != nil {
@@ -180,7 +183,7 @@ func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
 	case strings.Contains(stray, ":") && cmd.Flags().Lookup("bootstrap-server") != nil && !cmd.Flags().Changed("bootstrap-server"):
 		return fmt.Errorf("%w: write %s", e, words.Command("--bootstrap-server", stray))
 	case cmd.Flag("listener") != nil && (f == nil || f.Value.Type() == "bool" || f.Name == "namespace" || (f.Name == "bootstrap-server" && !strings.Contains(stray, ":"))):
-		return fmt.Errorf("%w: give either the name of one Kafka, with its namespace in -n, or --bootstrap-server", e)
+		return fmt.Errorf("%w: give either the name of one Kafka, as in my-cluster -n kafka, or --bootstrap-server", e)
 	case f == nil || f.Value.Type() == "bool":
 		return fmt.Errorf("%w: %s takes only flags", e, cmd.CommandPath())
 	}

@@ -133,7 +133,8 @@ func TestCommonCommandLineMistakesAreAcceptedOrExplained(t *testing.T) {
 		// The name of a Kafka.
 		{"check my-cluster --bootstrap-server CLOSED", 2, "either the name of one Kafka"},
 		{"check --bootstrap-server CLOSED my-cluster", 2, "either the name of one Kafka"},
-		{"check kafka/my-cluster", 2, "with its namespace in -n"},
+		{"check kafka/my-cluster", 2, "as in my-cluster -n kafka"},
+		{"check --cluster my-cluster", 2, "as in sluice check my-cluster"},
 		{"check kafka my-cluster", 2, "the name of one Kafka"},
 		{"check -n kafka", 2, "sluice check my-cluster -n kafka"},
 		{"check --bootstrap-server CLOSED --context prod", 2, "--context is for connecting to a Kafka by its name"},

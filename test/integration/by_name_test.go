@@ -134,6 +134,7 @@ func TestCommandsFindTheListenerAndTheCredentialsOfAKafka(t *testing.T) {
 		{export + "--listener mtls", 2, []string{"--secret", "!annotation"}},
 		{export + "--listener misnamed", 2, []string{"is not accepted"}},
 		{"sluice check my-cluster", 2, []string{"my-cluster in kafka"}},
+		{"sluice export my-cluster -n shop", 2, []string{"--kafka-namespace"}},
 		{"sluice __complete top -n kafka ''", 0, []string{"my-cluster"}},
 		{"sluice __complete validate --context prod -n kafka --cluster ''", 0, []string{"my-cluster"}},
 		{shrunk, 0, []string{"!Using Kafka"}},

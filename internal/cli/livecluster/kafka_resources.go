@@ -28,6 +28,9 @@ func (c *Cluster) Kafkas(ctx context.Context, namespace string) []metav1.Partial
 	return list.Items
 }
 
+// ErrNoKafka means that the named Kafka does not exist.
+var ErrNoKafka = errors.New("no Kafka")
+
 func (c *Cluster) getKafka(ctx context.Context, name types.NamespacedName) (*apiv1.Kafka, error) {
 	k := &apiv1.Kafka{}
 	switch err := c.reader.Get(ctx, name, k); {
@@ -48,7 +51,7 @@ func (c *Cluster) getKafka(ctx context.Context, name types.NamespacedName) (*api
 	if len(others) > 0 {
 		advice = "it has " + words.List(others, words.DefaultListLimit)
 	}
-	return nil, fmt.Errorf("context %q has no Kafka %s in the namespace %s: %s", c.context, name.Name, name.Namespace, advice)
+	return nil, fmt.Errorf("context %q has %w %s in the namespace %s: %s", c.context, ErrNoKafka, name.Name, name.Namespace, advice)
 }
 
 // RebalanceResources reads the objects that limit a rebalance of the Kafka.

@@ -32,7 +32,7 @@ func (c *Command) finishOrReplan(ctx context.Context, p *proposal.Proposal) (*pr
 	}
 	verdict := result.Verdict
 	switch {
-	case verdict.Answer == goal.Met || ctx.Err() != nil:
+	case verdict.Answer == goal.Met || ctx.Err() != nil || c.limits.conflict != nil:
 	case result.State == moves.Incomplete && result.Progress.OutOfDate:
 		verdict.Why += "; the cluster changes too fast for a plan: run the same command again when fewer topics are created and deleted"
 	case result.State == moves.Incomplete && verdict.Answer == goal.NotMet && c.mayPlanAgain(p):

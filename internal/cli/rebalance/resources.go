@@ -8,6 +8,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -45,12 +46,19 @@ func (r Resources) operatorsWork() (work, takeOver string) {
 		return "the operator is scaling or rebalancing this cluster", "annotate the Kafka with " + apiv1.AnnotationPauseRebalance + "=true"
 	case isAutomatic && r.StrimziRunsCruiseControl():
 		return "Strimzi is scaling this cluster", "undo the scaling"
-	case isAutomatic && r.Kafka.HandedOver() && !apiv1.Paused(r.Kafka):
+	case (isAutomatic || isAutoRebalanceDue(r.Kafka)) && r.Kafka.HandedOver() && !apiv1.Paused(r.Kafka):
 		return "the operator is scaling or rebalancing this cluster", "annotate the Kafka with " + apiv1.AnnotationAutoRebalance + "=none"
 	case running >= 0:
 		return "the KafkaRebalance " + r.Rebalances[running].Name + " is under way", "annotate it with " + apiv1.AnnotationRebalance + "=stop"
 	}
 	return "", ""
+}
+
+// isAutoRebalanceDue reports whether Sluice will fill or empty brokers of its own cluster, as soon as they run or are cordoned.
+func isAutoRebalanceDue(k *apiv1.Kafka) bool {
+	return k.Status.AutoRebalance != nil &&
+		slices.ContainsFunc(k.Status.AutoRebalance.Modes, func(m apiv1.AutoRebalanceModeStatus) bool { return autorebalance.Enabled(k, m.Mode) }) &&
+		!slices.ContainsFunc(k.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == autorebalance.ReasonRebalanceControllerDisabled })
 }
 
 // limits is what the resources said when they were last read.
@@ -114,7 +122,7 @@ func (r *execution) followResources() {
 			r.limits.isStale = true
 			r.view.say("For now, changes to the Kafka go unnoticed: %v", err)
 		case r.limits.conflict != nil:
-			r.settings.Stop, r.stoppedForConflict = true, true
+			r.settings.Stop = true
 			r.view.say("Stopping, because %v.", r.limits.conflict)
 		}
 	}

@@ -69,7 +69,12 @@ func TestBrokerThatTheKafkaDemotesLeadsNothing(t *testing.T) {
 
 func TestCopiesGiveWayToAnOperator(t *testing.T) {
 	const scalingDown = "status: {autoRebalance: {state: RebalanceOnScaleDown}}}"
+	const own, starting = `kafka: {metadata: {annotations: {sluice.dev/managed: "true"`, "}}, status: {autoRebalance: {state: Idle, modes: [{mode: add-brokers}]}"
 	for resources, takeOver := range map[string]string{
+		own + starting + "}}": "auto-rebalance=none",
+		own + ", sluice.dev/auto-rebalance: none" + starting + "}}":        "",
+		own + starting + ", conditions: [{reason: NobodyMovesReplicas}]}}": "",
+
 		besideStrimzi:                                                   "",
 		besideStrimzi + ", " + brokerThreeGoes:                          "pause-rebalance",
 		besideStrimzi + ", " + brokerFourComes:                          "pause-rebalance",
@@ -101,7 +106,19 @@ func TestCopiesGiveWayToAnOperator(t *testing.T) {
 func TestRunningPlanStopsWhenAnOperatorBegins(t *testing.T) {
 	w := newWorld(t).named("kafka: {}")
 	w.duringEveryWait = func() { w.named(runningRebalance) }
-	w.fails(removal(2), othersMove)
+	w.ends(removal(2), rebalance.ErrIncomplete, "is under way")
+	w.atRest()
+	w.duringEveryWait = nil
+	w.fails(removal(2), "is under way")
+	w.named("kafka: {}").ends(removal(2), nil, emptied)
+}
+
+func TestDrainThatAScaleDownMakesObsoleteIsIncomplete(t *testing.T) {
+	w := newWorld(t).named(besideStrimzi)
+	w.duringEveryWait = func() { w.named(besideStrimzi + ", " + brokerThreeGoes) }
+	opts := removal(2)
+	opts.Throttle, opts.Operation.Scope.Brokers = 1_000_000, []int32{3}
+	w.ends(opts, rebalance.ErrIncomplete)
 	w.atRest()
 }
 
