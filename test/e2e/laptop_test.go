@@ -102,17 +102,21 @@ authorization: {type: simple, superUsers: [CN=admin]}
 	drain.Wait(t).ExitsWith(t, 0)
 	c.holdsNothingOf("", 3)
 	c.nothingIsThrottled()
-	c.scene("the command yields to a scale-down", func(c *cluster) { c.drainYieldsToTheOperator(user) })
 	records.stopAndVerify()
 }
 
-// drainYieldsToTheOperator has the operator remove broker 3, while the command moves replicas to that broker.
-func (c *cluster) drainYieldsToTheOperator(user *laptop.Laptop) {
-	c.putOn("bulk", []int32{3, 0, 1})
-	drain := user.Start(c.t, "rebalance", "--remove-brokers", "2", "--throttle", "1MB", laptop.DiskLimit, "--yes")
+// TestDrainByNameYieldsToAScaleDown has the operator remove broker 3, while the command moves replicas to that broker.
+func TestDrainByNameYieldsToAScaleDown(t *testing.T) {
+	suite.Declare(t, suite.Nightly, suite.Rebalance)
+	c := startCluster(t, clusterOptions{brokers: 4})
+	// The operator has to move the first partition, and the command the others.
+	c.createTopic("bulk", 7, 3)
+	c.putOn("bulk", append([][]int32{{3, 0, 1}}, slices.Repeat([][]int32{{0, 1, 2}}, 6)...)...)
+	c.fill("bulk", 7, 30_000_000)
+	drain := c.openLaptop("").Start(t, "rebalance", "--remove-brokers", "2", "--throttle", "1MB", laptop.DiskLimit, "--yes")
 	c.await(time.Minute, func(ctx context.Context) error { return c.isCopiedThrottled(ctx, "bulk", 2) })
 	c.scale("brokers", 3)
-	drain.Wait(c.t).ExitsWith(c.t, 1)
+	drain.Wait(t).ExitsWith(t, 1)
 	c.await(2*time.Minute, c.nodeIDsAre("brokers", 0, 1, 2))
 	c.await(time.Minute, c.registered(0, 1, 2))
 	c.await(time.Minute, c.isReady)
