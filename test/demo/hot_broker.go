@@ -82,7 +82,7 @@ func (d *demo) findAndRelieve(ctx context.Context) error {
 		"producers send broker %d %.2f times the mean, and a change of leaders is suggested", busiest, times); err != nil {
 		return err
 	}
-	if err := d.showSluice(ctx, "rebalance --traffic --window 10s --leaders-only --yes"); err != nil {
+	if err := d.showSluice(ctx, "rebalance", "--traffic --window 10s --leaders-only --yes"); err != nil {
 		return err
 	}
 	after, times, err := d.top(ctx, flows)
@@ -135,14 +135,14 @@ func (d *demo) heat(ctx context.Context) (flows func() error, err error) {
 // top shows the table, and reads the JSON for the same period. It returns that report, and the ratio of the busiest broker's
 // producer traffic to the mean.
 func (d *demo) top(ctx context.Context, flows func() error) (report top.Report, times float64, err error) {
-	const args = "top --window 8s --limit 3"
+	const flags = "--window 8s --limit 3"
 	if err := flows(); err != nil {
 		return report, 0, err
 	}
 	var shown sync.WaitGroup
 	var errShown error
-	shown.Go(func() { errShown = d.showSluice(ctx, args) })
-	out, err := sluice(ctx, args+" -o json", (*exec.Cmd).Output)
+	shown.Go(func() { errShown = d.showSluice(ctx, "top", flags) })
+	out, err := d.sluice(ctx, byName("top", flags+" -o json"), (*exec.Cmd).Output)
 	shown.Wait()
 	if err := errors.Join(errShown, err, json.Unmarshal(out, &report)); err != nil {
 		return report, 0, err
@@ -153,20 +153,27 @@ func (d *demo) top(ctx context.Context, flows func() error) (report top.Report, 
 	return report, times, nil
 }
 
-func (d *demo) showSluice(ctx context.Context, args string) error {
-	d.command(`sluice %s --bootstrap-server "$BOOTSTRAP"`, args)
-	out, err := sluice(ctx, args, (*exec.Cmd).CombinedOutput)
+// byName returns the arguments that run a command on the demo's Kafka.
+func byName(command, flags string) string {
+	return fmt.Sprintf("%s %s -n %s %s", command, cluster, namespace, flags)
+}
+
+func (d *demo) showSluice(ctx context.Context, command, flags string) error {
+	args := byName(command, flags)
+	d.command("sluice %s", args)
+	out, err := d.sluice(ctx, args, (*exec.Cmd).CombinedOutput)
 	d.answer(string(out))
 	return err
 }
 
 // sluice runs the command in a folder of its own, because it leaves a file for a rollback.
-func sluice(ctx context.Context, args string, run func(*exec.Cmd) ([]byte, error)) ([]byte, error) {
+func (d *demo) sluice(ctx context.Context, args string, run func(*exec.Cmd) ([]byte, error)) ([]byte, error) {
 	binary, err := harness.Binary(ctx)
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, binary, append(strings.Fields(args), "--bootstrap-server", bootstrap)...)
+	cmd := exec.CommandContext(ctx, binary, strings.Fields(args)...)
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.plane.Kubeconfig)
 	if cmd.Dir, err = os.MkdirTemp("", "sluice-demo-"); err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ func (d *demo) keep(ctx context.Context) error {
 	d.suggest("kubectl get kafkas,kafkatopics -A")
 	d.suggest("kubectl apply -f test/demo/manifests/bad/topic-name.yaml")
 	if d.noCluster == nil {
+		d.suggest("bin/sluice top %s -n %s", cluster, namespace)
 		d.suggestScaling()
 	}
 	d.blank()

@@ -35,8 +35,9 @@ func (d *demo) predictLoss(ctx context.Context) error {
 		return err
 	}
 	d.say("The topic %s has the records of %d days. Its new manifest sets retention.ms to one day.", paymentsTopic, paymentsDays)
-	d.command(`sluice validate payments.yaml --bootstrap-server "$BOOTSTRAP"`)
-	out, err := sluice(ctx, "validate payments.yaml", func(cmd *exec.Cmd) ([]byte, error) {
+	const args = "validate payments.yaml --kube-context sluice --cluster " + cluster + " -n " + namespace
+	d.command("sluice %s", args)
+	out, err := d.sluice(ctx, args, func(cmd *exec.Cmd) ([]byte, error) {
 		if err := os.WriteFile(filepath.Join(cmd.Dir, "payments.yaml"), manifest, 0o600); err != nil {
 			return nil, err
 		}

@@ -27,8 +27,8 @@ What to try next:
       leaves everything running, so that you can try it yourself
   make demo-all
       also shows encryption, a hot broker, a predicted loss and a scale-up
-  bin/sluice check --bootstrap-server HOST:9092
-      shows what would break in your own Kafka, and changes nothing
+  bin/sluice check NAME -n NAMESPACE
+      shows what would break in your own Strimzi cluster, and changes nothing
   bin/sluice validate -R DIRECTORY
       checks your Strimzi manifests
   docs/getting-started/overview.md
@@ -90,7 +90,7 @@ func (d *demo) scenes() []scene {
 		only(d.all, d.changeTopics, d.quiet),
 		only(brokers, d.deleteTopics),
 		only(brokers && d.all, d.showEncryption, d.relieve, d.predictLoss, d.awaitHotTopicForgotten),
-		only(brokers, d.fill, d.scaleDown),
+		only(brokers, d.fill, d.scaleDown, d.checkHealth),
 		only(brokers && d.all, d.scaleUp, d.checkOutages),
 		only(brokers, d.verify),
 		only(os.Getenv("KEEP") != "", d.keep),

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -19,7 +18,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/words"
-	"github.com/sluice-kafka/sluice/test/harness"
 )
 
 // slowly is a replication throttle for each broker, in bytes a second, that is low enough to watch the progress.
@@ -127,14 +125,9 @@ func (d *demo) followDrain(ctx context.Context, held []observed.Replica, start t
 }
 
 func (d *demo) showStatus(ctx context.Context) error {
-	binary, err := harness.Binary(ctx)
-	if err != nil {
-		return err
-	}
-	d.command("sluice status -n %s", namespace)
-	cmd := exec.CommandContext(ctx, binary, "status", "-n", namespace)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.plane.Kubeconfig)
-	out, err := cmd.CombinedOutput()
+	const args = "status -n " + namespace
+	d.command("sluice %s", args)
+	out, err := d.sluice(ctx, args, (*exec.Cmd).CombinedOutput)
 	d.answer(string(out))
 	return err
 }
