@@ -22,7 +22,9 @@ metadata:
 spec:
   replicas: 4
   roles: [broker]
-  storage: {type: persistent-claim, size: 5Gi, deleteClaim: true}
+  storage:
+    type: jbod
+    volumes: [{id: 0, type: persistent-claim, size: 5Gi, deleteClaim: true}]
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: Kafka
