@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -35,8 +36,7 @@ const (
 	blockDeleteOldPool
 	blockMoveBrokersOut
 	blockAddVolume
-	blockEmptyVolume
-	blockRemoveVolume
+	blockEmptyAndRemoveVolume
 	otherDisksBlocks
 )
 
@@ -63,6 +63,40 @@ func TestGuideToOtherDisksWorksAsWritten(t *testing.T) {
 	d.movesToOtherDisks(func(c *cluster) {
 		c.patch(map[string]any{"spec": map[string]any{"cruiseControl": nil}})
 	})
+}
+
+// TestGuideToOtherDisksRemovesNothingAfterAFailedStep runs the blocks with mocks, in a shell that continues after errors, as a
+// reader's does.
+func TestGuideToOtherDisksRemovesNothingAfterAFailedStep(t *testing.T) {
+	suite.Declare(t, suite.Long, suite.Docs)
+	const mocks = `
+		kubectl() {
+			[ "$1" != "$FAILS" ] || return 1
+			case $1 in
+			get) echo 0 ;;
+			create) read -r ;;
+			scale | patch | delete) echo removed ;;
+			esac
+		}
+		jq() { [ "$FAILS" != jq ] && read -r && echo "$REPLY"; }
+		sluice() { [ "$FAILS" != sluice ]; }
+	`
+	guide := readBlocks(t, otherDisksGuide)
+	for index, steps := range map[int][]string{
+		blockReplacePool:          {"get", "jq", "create"},
+		blockDeleteOldPool:        {"wait"},
+		blockMoveBrokersOut:       {"get", "jq", "create"},
+		blockEmptyAndRemoveVolume: {"get", "sluice"},
+	} {
+		for _, failing := range append(steps, "nothing") {
+			cmd := exec.CommandContext(t.Context(), "bash", "-c", mocks+guide[index].script)
+			cmd.Env = []string{"FAILS=" + failing}
+			out, err := cmd.CombinedOutput()
+			if strings.Contains(string(out), "removed") != (failing == "nothing") {
+				t.Errorf("%s:%d: when %s fails, the block ends with %v and prints %q", otherDisksGuide, guide[index].line, failing, err, out)
+			}
+		}
+	}
 }
 
 // poolInRack has its rack both as a zone and in a variable, because the tests lack the image with which Strimzi reads a zone.
@@ -93,9 +127,12 @@ spec:
 	adapt(k)
 	brokers := poolInRack(c.t, "brokers", "a", "[0, 1]", 2, apiv1.RoleBroker)
 	brokers.Object["spec"].(map[string]any)["storage"] = sizedStorage("240M")
+	// The guide must also work for a pool without JBOD.
+	mixed := poolInRack(c.t, "mixed", "b", "[2]", 1, apiv1.RoleBroker, apiv1.RoleController)
+	mixed.Object["spec"].(map[string]any)["storage"] = map[string]any{"type": "persistent-claim", "size": "1Gi"}
 	create(c.t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},
 		&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "sized"}, Provisioner: "folder.node-agent.sluice.dev", AllowVolumeExpansion: new(true)},
-		brokers, poolInRack(c.t, "mixed", "b", "[2]", 1, apiv1.RoleBroker, apiv1.RoleController), poolInRack(c.t, "more", "b", "[3]", 1, apiv1.RoleBroker), k)
+		brokers, mixed, poolInRack(c.t, "more", "b", "[3]", 1, apiv1.RoleBroker), k)
 	c.await(10*time.Minute, c.isReady)
 
 	c.access = access{Reader: c.client, port: 9092}
@@ -140,7 +177,7 @@ func (d disksCluster) movesToOtherDisks(liftThrottle func(*cluster)) {
 // follow runs a block of the guide, and returns its output.
 func (d disksCluster) follow(block int) string {
 	d.t.Helper()
-	out, err := openTerminal(d.t, *d.cluster).run(d.guide[block].script)
+	out, err := openTerminal(d.t, *d.cluster).outsideKubernetes().run(d.guide[block].script)
 	if err != nil {
 		d.t.Fatalf("%s:%d: %v", otherDisksGuide, d.guide[block].line, err)
 	}
@@ -263,8 +300,7 @@ func (d disksCluster) replaceVolume() {
 		return nil
 	})
 	before, _ := d.bytesOn(0)
-	d.follow(blockEmptyVolume)
-	d.follow(blockRemoveVolume)
+	d.follow(blockEmptyAndRemoveVolume)
 	d.await(5*time.Minute, d.hasLogDirs(0, 1))
 	if after, _ := d.bytesOn(0); after < before {
 		d.t.Errorf("broker 0 had %d bytes, and has %d", before, after)

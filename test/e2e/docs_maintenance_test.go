@@ -44,7 +44,7 @@ kubectl patch kafka my-cluster -n kafka --type merge -p '{"spec":{"kafka":{"meta
 // awaitInSync waits until any one of the BROKERS could stop, which requires all three replicas of each partition.
 const awaitInSync = `
 for ID in $BROKERS; do
-	timeout 300 sh -c 'until sluice check --bootstrap-server "$BOOTSTRAP" --without-brokers "$0" >/dev/null; do sleep 1; done' "$ID"
+	timeout 300 sh -c 'until sluice check my-cluster -n kafka --without-brokers "$0" >/dev/null; do sleep 1; done' "$ID"
 done`
 
 const readRecords = `

@@ -5,14 +5,10 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/suite"
 )
 
@@ -45,21 +41,15 @@ func TestTutorialWorksBesideASimulatedStrimzi(t *testing.T) {
 func TestReadmeWorksAsWritten(t *testing.T) {
 	suite.Declare(t, suite.Nightly, suite.Docs)
 	b, p := prepareBesideImitation(t, readme)
-	objects, err := harness.DecodeYAML(strings.NewReader(readPage(t, strimziTutorialCluster)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	p.from = readmeInstallHeading // the fake Strimzi has no kubelet for the port-forwards of the earlier commands
+	objects := readTutorialCluster(t)
 	for _, o := range objects {
 		if o.GetKind() != apiv1.KindKafka {
 			continue
 		}
 		// The brokers may be on the disk of this machine, which may be rather full.
 		o.SetAnnotations(map[string]string{apiv1.AnnotationDiskLimit: "99%"})
-		unstructured.RemoveNestedField(o.Object, "spec", "kafka", "authorization")
-		plain := map[string]any{"name": "clients", "port": int64(9092), "type": "internal", "tls": false}
-		if err := unstructured.SetNestedSlice(o.Object, []any{plain}, "spec", "kafka", "listeners"); err != nil {
-			t.Fatal(err)
-		}
+		removeAuthentication(t, o)
 	}
 	defer b.explainFailure()
 	b.apply(objects...)

@@ -28,6 +28,8 @@ type page struct {
 	afterInstall func(*terminal)
 	// after is a script that verifies what the page promises.
 	after string
+	// dialsBrokers is for pages about --bootstrap-server and Kafka's tools. The blocks of other pages can reach only the API server.
+	dialsBrokers bool
 	// essential means that the following pages cannot work if this one fails.
 	essential bool
 }
@@ -62,15 +64,18 @@ const afterPolicies = `
 	grep policy-config answer
 	helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values --wait --set-json 'policies=[]'`
 
-// These headings divide pages whose two parts need different setups.
+// These headings divide pages whose parts need different setups.
 const (
-	scaleUpHeading      = "## Scale up"
-	ownRebalanceHeading = "## Rebalance a cluster that Sluice runs"
-	trafficHeading      = "## Balance traffic on request"
-	etcdHeading         = "## After an etcd restore"
-	undoHeading         = "## Undo a run of the command"
-	lostDiskHeading     = "## Replacing a lost disk"
-	stopHeading         = "## Stop a cluster overnight"
+	scaleUpHeading       = "## Scale up"
+	ownRebalanceHeading  = "## Rebalance a cluster that Sluice runs"
+	trafficHeading       = "## Balance traffic on request"
+	etcdHeading          = "## After an etcd restore"
+	scaleDownHeading     = "## Scale down"
+	emptyDiskHeading     = "### Empty a disk"
+	cordonHeading        = "### Keep new topics away"
+	readmeInstallHeading = "## Mistakes are refused at `kubectl apply`"
+	lostDiskHeading      = "## Replacing a lost disk"
+	stopHeading          = "## Stop a cluster overnight"
 )
 
 // The pages of a list share a Kubernetes cluster, and each continues where the previous one ended.
@@ -103,7 +108,7 @@ var (
 		{path: "docs/guides/troubleshooting.md"},
 		{path: "docs/reference/upgrade-notes.md"},
 		{path: "docs/guides/upgrade.md"},
-		{path: "docs/guides/credentials.md", prepare: startKafkaWithACLs},
+		{path: "docs/guides/credentials.md", prepare: startKafkaWithACLs, dialsBrokers: true},
 		{path: "docs/reference/configuration.md"},
 		{path: "docs/reference/annotations.md"},
 		{path: "docs/explanation/security.md"},
@@ -127,41 +132,23 @@ var (
 		{path: "docs/reference/topics.md", from: "## Handing a topic over to another resource", before: `
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
-		{path: "docs/guides/data-loss.md"},
 		{path: "docs/guides/helm-terraform.md", before: shopRelease, after: "helm uninstall shop -n kafka --wait"},
 		{path: "docs/guides/deleting-clusters.md"},
-		// Later pages leave two brokers, which are too few for the exported topic.
-		{path: "docs/guides/export.md", after: `
+		// This topic has no resource, and a name that Kubernetes does not allow.
+		{path: "docs/guides/export.md", before: `
+			TOPICS=Shipments
+			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --create --topic Shipments --partitions 2 --config retention.ms=86400000`, after: `
 			kubectl annotate -n kafka -f exported sluice.dev/deletion-policy-
 			kubectl delete -n kafka -f exported`},
 		{path: "docs/guides/keeping-balanced.md", from: trafficHeading},
-		{path: "docs/guides/scaling.md", from: scaleUpHeading},
-		// The ID 103 is free again only once Sluice has unregistered the broker that the previous page removed.
 		{path: "docs/guides/rebalancing.md", from: ownRebalanceHeading, before: `
-			timeout 300 sh -c 'until kubectl get events -n kafka --field-selector reason=BrokerUnregistered | grep -qw 103; do sleep 1; done'
 			kubectl annotate kafka my-cluster -n kafka sluice.dev/auto-rebalance=none
 			kubectl wait kafka my-cluster -n kafka --for=condition=Ready --timeout=10m
 			kubectl scale kafkanodepool brokers -n kafka --replicas=4
 			kubectl wait pod my-cluster-brokers-103 -n kafka --for=create --timeout=5m
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
-		{path: "docs/guides/check.md", before: "BROKERS=100,101"},
 		{path: "docs/guides/rolling-restart.md", after: "bash -n examples/rolling-restart.sh"}, // an integration test runs the script
-		{path: "docs/guides/traffic.md"},
-		// This part of the page rolls back the moves that it makes.
-		{path: "docs/guides/rebalance-plans.md", until: undoHeading},
-		{path: "docs/guides/rebalance-plans.md", from: undoHeading, before: `
-			sluice rebalance --bootstrap-server "$BOOTSTRAP" --snapshot original.json --remove-brokers 103 --dry-run
-			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes`, after: `
-			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes
-			sluice rebalance --bootstrap-server "$BOOTSTRAP" --execute restore.json --yes
-			sluice rebalance --bootstrap-server "$BOOTSTRAP" --snapshot restored.json --dry-run
-			replicas() { jq -c 'select(.topic) | [.topic, .id, .replicas]' "$1"; }
-			test -n "$(replicas original.json)"
-			diff <(replicas original.json) <(replicas restored.json)`},
-		{path: "docs/guides/demoting.md"},
-		{path: "docs/reference/rebalancing.md"},
 		{path: "docs/guides/keeping-balanced.md", until: trafficHeading},
-		{path: "docs/guides/rebalance-command.md"},
 		{path: "docs/guides/recovery.md", until: etcdHeading, prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \
 				--for=jsonpath='{.status.initContainerStatuses[?(@.name=="await-metadata")].state.running.startedAt}'
@@ -173,7 +160,7 @@ var (
 	}
 	tutorials = []page{
 		{path: "docs/guides/install-command.md", after: "source <(sluice completion bash); complete -p sluice"},
-		{path: commandTutorial, prepare: startTutorialBrokers},
+		{path: commandTutorial, prepare: startTutorialBrokers, dialsBrokers: true},
 		{path: "docs/getting-started/own-cluster.md"},
 	}
 	maintenancePages = []page{
@@ -181,7 +168,7 @@ var (
 		{path: "docs/guides/lost-machine.md", from: lostDiskHeading,
 			before: "kubectl annotate kafka my-cluster -n kafka sluice.dev/deletion-policy=protect", after: "BROKERS='100 101 102'" + awaitInSync},
 		{path: "docs/guides/lost-machine.md", until: lostDiskHeading, prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
-		{path: "docs/guides/spreading.md", after: `
+		{path: "docs/guides/spreading.md", before: "POD=my-cluster-brokers-100", after: `
 			test "$(kubectl get pod my-cluster-brokers-100 -n kafka -o jsonpath='{.spec.nodeName}')" != "$NODE"`},
 		// The cluster is still protected. All of its pods must be new afterward.
 		{path: "docs/guides/clusters.md", from: stopHeading, before: `
@@ -313,7 +300,8 @@ func TestEveryDocumentedCommandIsTestedUnlessItsPageExemptsIt(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, pagesOnARealNode, maintenancePages, tutorials, []page{{path: readme}, {path: strimziTutorial}, {path: otherDisksGuide}})
+	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, pagesOnARealNode, maintenancePages, tutorials,
+		guidesOnTheTutorialCluster, pagesWithKafkasTools, []page{{path: readme, from: readmeInstallHeading}, {path: strimziTutorial}, {path: otherDisksGuide}})
 	run, notRun := 0, 0
 	for _, path := range paths {
 		for _, b := range readBlocks(t, path) {
@@ -353,11 +341,15 @@ func (c *cluster) follow(pages []page) {
 				p.prepare(term)
 			}
 			term.mustRun(p.before)
+			reader := term
+			if !p.dialsBrokers {
+				reader = term.outsideKubernetes()
+			}
 			for _, b := range p.blocks(t) {
 				if b.whyNotRun() != "" || b.mark == markBeside {
 					continue
 				}
-				if err := term.runBlock(b); err != nil {
+				if err := reader.runBlock(b); err != nil {
 					t.Errorf("%s:%d: %v", p.path, b.line, err)
 				}
 				if p.afterInstall != nil && strings.Contains(b.script, "helm install") {

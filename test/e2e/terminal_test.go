@@ -21,6 +21,8 @@ type terminal struct {
 	*cluster
 	dir string
 	env []string
+	// network is nil unless the shell runs outside the network of the pods.
+	network *harness.Network
 }
 
 // scriptTimeout is enough to restart all nodes of a cluster on a busy machine.
@@ -60,16 +62,28 @@ func (term *terminal) run(script string) (string, error) {
 	term.t.Helper()
 	ctx, cancel := context.WithTimeout(term.t.Context(), scriptTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", `trap 'export -p >"$BASH_ENV"' EXIT; set -a; `+script)
+	// KUBECONFIG is not saved, because it depends on the network.
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", `trap 'unset KUBECONFIG; export -p >"$BASH_ENV"' EXIT; set -a; `+script)
 	cmd.Dir, cmd.Env = term.dir, term.env
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	out, err := cmd.CombinedOutput()
+	var out []byte
+	err := term.inNetwork(func() (err error) {
+		out, err = cmd.CombinedOutput()
+		return err
+	})
 	if cmd.Process != nil && syscall.Kill(-cmd.Process.Pid, 0) == nil {
 		term.t.Cleanup(func() { _ = cmd.Cancel() }) // the script has left a command in the background
 	}
 	term.t.Logf("$ %s\n%s", strings.TrimSpace(script), out)
 	return string(out), errors.Join(err, ctx.Err())
+}
+
+func (term *terminal) inNetwork(f func() error) error {
+	if term.network == nil {
+		return f()
+	}
+	return term.network.Do(f)
 }
 
 func (term *terminal) mustRun(script string) {
