@@ -103,6 +103,7 @@ func TestGuidesWorkOnTheTutorialsClusterWhenSluiceRunsIt(t *testing.T) {
 		case name:
 			o.SetAnnotations(map[string]string{apiv1.AnnotationSluiceManaged: "true"})
 			unstructured.RemoveNestedField(o.Object, "spec", "entityOperator")
+			o.Object["spec"].(map[string]any)["kafka"].(map[string]any)["version"] = c.version
 			removeAuthentication(t, o)
 		case "brokers":
 			o.Object["spec"].(map[string]any)["replicas"] = int64(3)
