@@ -8,8 +8,7 @@ import (
 
 // checkHealth shows that the scale-down has left nothing broken or at risk.
 func (d *demo) checkHealth(ctx context.Context) error {
-	// The brokers are on the disk of this machine, which may be rather full.
-	if err := d.showSluice(ctx, "check", "--disk-limit 99%"); err != nil {
+	if err := d.showSluice(ctx, "check", ""); err != nil {
 		return err
 	}
 	return d.check(true, "the cluster is healthy, and the command needed only a kubeconfig")
