@@ -67,17 +67,20 @@ func pictureOfRefusal(t *testing.T) {
 }
 
 func pictureOfCheck(t *testing.T) {
-	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}}))
+	brokers := kafkatest.Start(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}})
+	r := startMovedOn(t, brokers)
 	c := r.commandLine(t)
 	c.topic(t, "clicks", []int32{0, 1, 2}, []int32{0, 2, 1}, []int32{0, 1, 2})
 	c.topic(t, "orders", []int32{1, 2}, []int32{2, 0})
 	c.setTopicConfig(t, "clicks", "min.insync.replicas", "2")
-	const args = "check --without-brokers 1,2"
-	out, err := exec.CommandContext(t.Context(), c.binary, append(strings.Fields(args), c.connection...)...).Output()
+	kube := startForwardingCluster(t)
+	kube.createKafka(t, "my-cluster", "", 3, nil, internalListener("plain", brokers.Bootstrap()[0]))
+	const line = "sluice check my-cluster -n kafka --without-brokers 1,2"
+	out, err := kube.shell(t, kube.kubeconfigFor(t, "", nil), line).Output()
 	if len(out) == 0 {
-		t.Fatalf("sluice %s: %v", args, err)
+		t.Fatalf("%s: %v", line, err)
 	}
-	comparePicture(t, "check", prompt("sluice "+args+` --bootstrap-server "$BOOTSTRAP"`)+string(out))
+	comparePicture(t, "check", prompt(line)+string(out))
 }
 
 const green, noColor = "\x1b[32m", "\x1b[0m"

@@ -29,7 +29,9 @@ func newCluster(brokers int, racks ...string) *simulated.Cluster {
 
 func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
 	t.Helper()
-	opts.Connection = words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}
+	if opts.Connection.Program == nil {
+		opts.Connection = words.Connection{Program: []string{"sluice"}, Args: []string{"--bootstrap-server", "kafka:9092"}}
+	}
 	var out strings.Builder
 	err := Run(t.Context(), c, opts, &out)
 	if c.Writes() > 0 {
@@ -107,6 +109,7 @@ func TestExampleOutputInTheCheckGuideIsUpToDate(t *testing.T) {
 	c.Configure("scratch", simulated.TopicConfig{MinInSync: 1})
 	c.Fill(1, "/data", 91e9)
 	for _, opts := range []Options{{}, {WithoutBrokers: []int32{0, 3}}} {
+		opts.Connection = words.Connection{Program: []string{"sluice"}, Args: strings.Fields("my-cluster -n kafka --context prod")}
 		out, _ := run(t, c, opts)
 		if _, out, _ = strings.Cut(out, ":"); out == "" || !strings.Contains(string(manual), out) {
 			t.Errorf("the page does not have:\n%s", out)
