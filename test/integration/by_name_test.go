@@ -148,9 +148,14 @@ func TestCommandsFindTheListenerAndTheCredentialsOfAKafka(t *testing.T) {
 		succeeds(t, err)
 		tools := t.TempDir()
 		succeeds(t, testkafka.WriteTools(tools, libs))
-		for secret, listener := range map[string]string{"sluice": "SCRAM", "admin": "MTLS"} {
-			c.expect(t, admin, fmt.Sprintf("sluice client-properties my-cluster -n kafka --secret %s | %q --bootstrap-server %s --command-config /dev/stdin --describe --topic orders",
-				secret, filepath.Join(tools, "kafka-configs.sh"), kafka.At(listener)[0]), 0, "orders")
+		for _, row := range []struct{ secret, listener, tool, args, want string }{
+			{"sluice", "SCRAM", "kafka-configs.sh", "--command-config /dev/stdin --describe --topic=orders", "orders"},
+			{"admin", "MTLS", "kafka-transactions.sh", "--command-config /dev/stdin describe-producers --topic=orders --partition=0", "ProducerId"},
+			{"sluice", "SCRAM", "kafka-leader-election.sh", "--admin.config /dev/stdin --election-type unclean --topic=orders --partition=0", "orders-0"},
+			{"admin", "MTLS", "kafka-consumer-groups.sh", "--command-config /dev/stdin --list --state", "STATE"},
+		} {
+			c.expect(t, admin, fmt.Sprintf("sluice client-properties my-cluster -n kafka --secret %s | %q --bootstrap-server %s %s",
+				row.secret, filepath.Join(tools, row.tool), kafka.At(row.listener)[0], row.args), 0, row.want)
 		}
 	})
 	t.Run("a closed port is no fault of TLS", func(t *testing.T) {

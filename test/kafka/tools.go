@@ -19,6 +19,7 @@ var tools = map[string]string{
 	"kafka-producer-perf-test.sh":  "org.apache.kafka.tools.ProducerPerformance",
 	"kafka-reassign-partitions.sh": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
 	"kafka-topics.sh":              "org.apache.kafka.tools.TopicCommand",
+	"kafka-transactions.sh":        "org.apache.kafka.tools.TransactionsCommand",
 }
 
 // toolScript reads KAFKA_OPTS as the script in Kafka's releases does. The tools are short-lived, and several of them run beside
