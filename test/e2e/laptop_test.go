@@ -113,13 +113,16 @@ func TestDrainByNameYieldsToAScaleDown(t *testing.T) {
 	c.createTopic("bulk", 7, 3)
 	c.putOn("bulk", append([][]int32{{3, 0, 1}}, slices.Repeat([][]int32{{0, 1, 2}}, 6)...)...)
 	c.fill("bulk", 7, 30_000_000)
-	drain := c.openLaptop("").Start(t, "rebalance", "--remove-brokers", "2", "--throttle", "1MB", laptop.DiskLimit, "--yes")
+	user := c.openLaptop("")
+	drain := user.Start(t, "rebalance", "--remove-brokers", "2", "--throttle", "1MB", laptop.DiskLimit, "--yes")
 	c.await(time.Minute, func(ctx context.Context) error { return c.isCopiedThrottled(ctx, "bulk", 2) })
 	c.scale("brokers", 3)
-	drain.Wait(t).ExitsWith(t, 1)
+	advice := drain.Wait(t).ExitsWith(t, 1).Stderr
 	c.await(2*time.Minute, c.nodeIDsAre("brokers", 0, 1, 2))
 	c.await(time.Minute, c.registered(0, 1, 2))
 	c.await(time.Minute, c.isReady)
+	// The operator restores the rates that it has found, which may be the command's.
+	user.RemovesRatesAsAdvised(t, advice)
 	c.nothingIsThrottled()
 }
 

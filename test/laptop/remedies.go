@@ -92,3 +92,13 @@ func (l *Laptop) cancelsReassignment(t *testing.T) {
 	l.paste(t, command).ExitsWith(t, 0)
 	await(t, hasReplicas(2))
 }
+
+// RemovesRatesAsAdvised pastes the command with --stop that a rebalance has printed, and then the commands that this prints.
+func (l *Laptop) RemovesRatesAsAdvised(t *testing.T, advice string) {
+	t.Helper()
+	l.allowExec(t)
+	found := l.paste(t, regexp.MustCompile(`(?m)^ +sluice .* --stop$`).FindString(advice)).ExitsWith(t, 2)
+	for _, command := range regexp.MustCompile(`(?m)^ .*kafka-configs\.sh .*$`).FindAllString(found.Stderr, -1) {
+		l.paste(t, command).ExitsWith(t, 0)
+	}
+}

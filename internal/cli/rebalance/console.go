@@ -213,6 +213,10 @@ func (r *execution) reportEnd(result moves.Result) error {
 	}
 	// p.Warnings describes what the execution has left behind in Kafka, such as throttles or reassignments in flight.
 	r.warn(p.Warnings)
+	if r.limits.conflict != nil {
+		r.say("The operator may have taken this run's throttle rates for yours, and then restores them. To look for them when it is done, run:")
+		fmt.Fprintf(r.Console.Err, "  %s\n", r.Options.Connection.Sluice("rebalance", "--stop"))
+	}
 	summary := r.describeFinalProgress(p)
 	if r.onlyChangesLeaders() {
 		summary = fmt.Sprintf("%d of %s changed.", p.Finished, words.Count(p.Partitions, "partition"))
@@ -248,7 +252,7 @@ func (r *execution) reportEnd(result moves.Result) error {
 	case result.State == moves.MovesEnded: // the plan became outdated, and the caller makes a new one
 		r.say("Stopped: %s", summary)
 		return nil
-	case r.planPath == "":
+	case r.planPath == "", r.limits.conflict != nil && len(p.Warnings) == 0: // the operator's moves outdate the plan
 		r.sayResult("Stopped: %s Run the same command again for the rest.", summary)
 		return errStopped
 	default:

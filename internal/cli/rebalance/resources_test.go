@@ -106,7 +106,8 @@ func TestCopiesGiveWayToAnOperator(t *testing.T) {
 func TestRunningPlanStopsWhenAnOperatorBegins(t *testing.T) {
 	w := newWorld(t).named("kafka: {}")
 	w.duringEveryWait = func() { w.named(runningRebalance) }
-	w.ends(removal(2), rebalance.ErrIncomplete, "is under way")
+	w.ends(removal(2), rebalance.ErrIncomplete, "is under way", "rebalance --stop")
+	w.hasPlan(false)
 	w.atRest()
 	w.duringEveryWait = nil
 	w.fails(removal(2), "is under way")
