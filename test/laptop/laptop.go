@@ -27,7 +27,7 @@ import (
 const Context = "laptop"
 
 // timeout bounds a command or a wait on a busy machine.
-const timeout = 10 * time.Minute
+const timeout = 20 * time.Minute
 
 // Options describe a running Kafka cluster, and how the user authenticates to it.
 type Options struct {
