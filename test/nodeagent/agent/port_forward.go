@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -87,7 +88,8 @@ func forward(ctx context.Context, s *sandbox.Sandbox, id string, port int32, str
 	go pass(stream, conn)
 	err = <-ended
 	select {
-	case <-ended:
+	case second := <-ended:
+		err = cmp.Or(err, second)
 	case <-time.After(halfClosedTimeout):
 	}
 	return err
