@@ -100,8 +100,8 @@ func (d *Dialer) dialTCP(ctx context.Context, network, address string) (*tcpConn
 		}
 		address = net.JoinHostPort(host, target.Port)
 		dialAddress, remote, settings = net.JoinHostPort(target.IP, target.Port), hostAddr(address), cmp.Or(target.TLS, d.tls)
-		if target.Dial != nil {
-			dial = target.Dial
+		if target.Tunnel != nil {
+			dial = target.Tunnel.Dial
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.timeout)

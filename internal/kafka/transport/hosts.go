@@ -26,8 +26,10 @@ type Host struct {
 	// TLS, if set, replaces the client's own settings for this connection. Return the same pointer while the settings are
 	// unchanged, because the dialer parses the certificates again whenever the pointer changes.
 	TLS *security.TLS
-	// Dial, if set, opens the connection through a tunnel, and IP is not used.
-	Dial func(context.Context) (net.Conn, error)
+	// Tunnel, if set, opens the connection, and IP is not used.
+	Tunnel interface {
+		Dial(ctx context.Context) (net.Conn, error)
+	}
 }
 
 // AddressError is the error for a broker address that the client did not connect to.

@@ -59,7 +59,17 @@ func (f *Forwarded) Check(ctx context.Context, host string) error { return f.hos
 // Lookup implements transport.Hosts.
 func (f *Forwarded) Lookup(_ context.Context, host, port string) (transport.Host, error) {
 	selector, err := f.hosts.parseHost(host)
-	return transport.Host{Port: port, Dial: func(ctx context.Context) (net.Conn, error) { return f.dial(ctx, selector, port) }}, err
+	return transport.Host{Port: port, Tunnel: podPort{f, selector, port}}, err
+}
+
+type podPort struct {
+	hosts    *Forwarded
+	selector podSelector
+	port     string
+}
+
+func (p podPort) Dial(ctx context.Context) (net.Conn, error) {
+	return p.hosts.dial(ctx, p.selector, p.port)
 }
 
 // Pods returns the pods of the Kafka as they were listed after the last failure. A tunnel goes to a pod's name, so
